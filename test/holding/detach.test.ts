@@ -139,6 +139,30 @@ describe('a lock that is handed on', () => {
     expect(await lock.release()).to.equal(true);
   });
 
+  for (const end of ['release', 'detach'] as const) {
+    it(`leaves no earlier token after ${end} on a node that has missed the adoption`, async () => {
+      await using nodes = await Nodes.start(3);
+      await using one = new Locker(nodes.connect());
+      const held = await one.acquire('job');
+      await until(async () => (await nodes.get(keyOf('job'))).every((token) => token !== null));
+      const detached = await held.detach(600_000);
+      let isCutOff = true;
+      const cutOff: RedisClient = {
+        send: (command, args) =>
+          isCutOff
+            ? Promise.reject(new Error('connect ECONNREFUSED'))
+            : nodes.redis(0).call(command, args),
+      };
+      await using other = new Locker([cutOff, nodes.redis(1), nodes.redis(2)]);
+
+      const lock = await other.adopt(detached);
+      await lock[end]();
+      isCutOff = false;
+
+      await until(async () => !(await nodes.get(keyOf('job'))).includes(detached.token));
+    });
+  }
+
   it('is adopted although the connection breaks before the reply to that arrives', async () => {
     await using nodes = await Nodes.start(1);
     const redis = nodes.redis(0);
