@@ -41,7 +41,7 @@ export function batchesOf(
 export function couldShare(requests: readonly LockRequest[]): boolean {
   const divisible = requests.filter(({script}) => script.isIndivisible !== true);
   const kinds = new Set(divisible.map((request) => kindOf(request, 'one server')));
-  const names = new Set(divisible.map(({lease}) => lease.lockKeys[0]));
+  const names = new Set(divisible.map(({claim}) => claim.lockKeys[0]));
   return kinds.size < divisible.length && names.size > 1;
 }
 
@@ -80,7 +80,7 @@ function batchesByKind(
   const lastOfLock = new Map<string, number>();
 
   for (const request of requests) {
-    const {lockKeys} = request.lease;
+    const {lockKeys} = request.claim;
     // An indivisible request is a kind of its own, so that no other request joins it.
     const kind = request.script.isIndivisible === true ? request : kindOf(request, layout);
     const index = lastOfKind.get(kind) ?? -1;
@@ -95,8 +95,8 @@ function batchesByKind(
 }
 
 /** Returns the same text for all requests that can share a batch. */
-function kindOf({script, ttls, rules, lease}: LockRequest, layout: Layout): string {
+function kindOf({script, ttls, rules, claim}: LockRequest, layout: Layout): string {
   let kind = `${script.script.sha1} ${rules.timeoutMs}`;
   for (const name of script.ttls) kind += ` ${ttls[name]}`;
-  return `${kind} ${groupOf(lease.lockKeys[0] ?? '', layout)}`;
+  return `${kind} ${groupOf(claim.lockKeys[0] ?? '', layout)}`;
 }

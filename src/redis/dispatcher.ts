@@ -34,7 +34,7 @@ export class Dispatcher {
     if (layout !== undefined) return layout;
     // A process that uses one lock at a time never pays for a probe.
     if (requests.length < 2 || !couldShare(requests)) return 'by key';
-    return placement.layoutForBatch(requests[0]?.lease.lockKeys[0] ?? '');
+    return placement.layoutForBatch(requests[0]?.claim.lockKeys[0] ?? '');
   }
 
   dispatch(batch: Batch): void {
@@ -86,7 +86,7 @@ export class Dispatcher {
    * the request has failed, or is dispatched again after a probe.
    */
   #checkTogether(request: LockRequest): boolean {
-    const {lockKeys} = request.lease;
+    const {lockKeys} = request.claim;
     // On the wrong server, an extension or a release finds nothing and changes nothing.
     if (lockKeys.length === 1 || request.script.isAcquisition !== true) return true;
 
@@ -117,7 +117,7 @@ export class Dispatcher {
     }, timeoutMs);
 
     try {
-      await node.placement.find(request.lease.lockKeys[0] ?? '');
+      await node.placement.find(request.claim.lockKeys[0] ?? '');
     } catch (error) {
       fail(error instanceof NodeError ? error : node.error(error));
     }
@@ -150,7 +150,7 @@ class HeldRequest implements HeldAttempt {
   constructor(request: LockRequest, place: Place, now: number) {
     this.deadline = request.heldBack(place.node, now);
     this.delayedAt = now + request.rules.timeoutMs;
-    this.size = request.lease.lockKeys.length;
+    this.size = request.claim.lockKeys.length;
     this.#request = request;
     this.#place = place;
     if (request.rules.nodes > 1) entriesOf.set(request, [...(entriesOf.get(request) ?? []), this]);

@@ -47,14 +47,14 @@ export function sendWhileMoving(nodes: readonly Node[], request: LockRequest): b
   return true;
 }
 
-const slotFor = ({lease}: LockRequest): number => slotOf(lease.lockKeys[0] ?? '');
+const slotFor = ({claim}: LockRequest): number => slotOf(claim.lockKeys[0] ?? '');
 
 /**
  * Returns the function that carries out a request with one key at a time, if there is one and the
  * request is not cancelled.
  */
 function whileMovingOf(request: LockRequest): WhileMoving | undefined {
-  const isPossible = request.lease.lockKeys.length === 1 && !request.isCancelled();
+  const isPossible = request.claim.lockKeys.length === 1 && !request.isCancelled();
   return isPossible ? request.script.whileMoving : undefined;
 }
 
