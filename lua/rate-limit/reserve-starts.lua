@@ -2,21 +2,32 @@
 -- src/rate-limit/start-queue.ts shows the whole exchange with an example.
 --
 -- A start time within `aheadMs` is final: the process starts the call then without asking again.
--- The first call that has to wait longer gets the reservation of its process, and ends the reply.
+-- The first call that has to wait longer gets only a reservation, which is a provisional start
+-- time. A process has at most one reservation, so the calls after that call get no start time yet.
+-- The reservation keeps the "turn" of the process, which is its position among the waiting
+-- processes.
 --
 -- Read this script from its end. `serveInFull` is the general case: it takes back unused start
--- times, finds the turn that the process has waited for, and calls `giveStartTimes`.
+-- times, gives the first call the turn that the process has reserved, and calls `giveStartTimes`.
 -- `serveFromTail` is only a shortcut for a "crowd", which means about 25 or more waiting processes.
 --
+-- Three terms in the arguments and the reply:
+--
+--   epoch         when the hash was created. The epoch changes if the hash expires or is lost
+--   generation    changes with the epoch, and also with every reset. A start time can only be given
+--                 back in the generation in which it was counted
+--   latest start  a start time plus a tolerance. The call must not start after this time
+--
 -- KEYS[1]  the hash of include/rate-limit/stored-rate.lua
--- ARGV[1..n]  the values that `request` below names, and then two lists:
---          start times that the process returns, after their number. Each has its generation, its
---          latest start, its cost, and the number of the first request that has returned it
---          calls that want a start time. Each has its cost, and for how long it can wait
+-- ARGV[1..n]  the values that `parseRequest` reads into `request`, and then two lists:
+--          1. A count, and that many unused start times that the process gives back. Each has its
+--             generation, its latest start, its cost, and the number of the first request that
+--             tried to give it back. That number prevents the cost from being refunded twice
+--          2. The calls that want a start time. Each has its cost and its maximum wait
 -- Returns  {now, epoch, generation, windowMs, remaining, resetAfterMs, toleranceMs,
 --          firstToleranceMs, waitMs…}. `remaining` is what was left before these calls. There is
---          a waitMs for each call that was looked at, negative if the call cannot wait so long.
---          The list is empty if the hash has another epoch than the process knows
+--          a waitMs for each call that the script got to, negative if it exceeds the call's
+--          maximum wait. The whole reply is empty if the process knows a different epoch
 -- @include rate-limit/reservations
 
 -- A `tail` is computed anew after this time, because earlier versions do not update it.

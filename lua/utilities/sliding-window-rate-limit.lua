@@ -1,8 +1,10 @@
 -- Take units from a limit that holds for any window of time, or say when there is room again.
 --
 -- The sorted set has one member for each unit that was taken, whose score is the time of the server
--- in milliseconds. One identifier can have several windows. Each has a marker with a negative score
--- as its place, and its units are offset by 2^42 for each place before its own:
+-- in milliseconds. One identifier can be used with several window lengths, which share the set.
+-- Each window gets a number, called its "place": -1 for the first window, -2 for the second, and so
+-- on. A marker member stores the place as its score. To keep the windows apart, the scores of units
+-- are offset by 0 for place -1, by 2^42 for place -2, by 2 * 2^42 for place -3, and so on:
 --
 --   score               member
 --   -2                  window 60000
@@ -17,7 +19,8 @@
 -- ARGV[2]  the limit: how many units a window can have
 -- ARGV[3]  the cost: how many units to take, all or none. 0 takes none, and answers as if for 1
 -- Returns  {allowed, remaining, retryAfterMs, resetAfterMs}, where allowed is 1 or 0. A fifth value
---          of 1 follows if the identifier has too many windows, so that another one was used
+--          of 1 follows if the identifier already has MAX_WINDOWS other windows in use, so that
+--          the call was checked against the window with the closest length
 -- @include prolong
 
 -- A window that changes with every call would otherwise get an unused limit each time.
@@ -46,7 +49,9 @@ local function findWindow()
   for index = 1, #markers, 2 do
     local other, otherPlace = string.match(markers[index], '%d+'), tonumber(markers[index + 1])
     local offset = offsetOf(otherPlace)
-    -- A place is free if its units count neither in its old window nor in the new one.
+    -- The new window can take over this place if all units there are older than both window
+    -- lengths. A younger unit would either still count in the old window, or be counted wrongly in
+    -- the new window.
     local longerMs = math.max(tonumber(other), tonumber(window))
     local from, to = offset + math.max(0, serverNow - longerMs), offset + PLACE_SPAN - 1
     if redis.call('ZCOUNT', key, '(' .. digits(from), digits(to)) == 0 then
@@ -70,7 +75,8 @@ local ahead = digits(math.min(offset + PLACE_SPAN - 1, now + windowMs))
 
 -- Adds the units of this call, after `count` others.
 local function addUnits(count)
-  -- A member is the microsecond and a number. Redis stores a member of digits as a small integer.
+  -- A member must be unique, so it is the time in microseconds followed by a sequence number. It
+  -- has only digits, because Redis can then store it as an integer, which saves memory.
   local number, added = count, 0
   while added < cost do
     local member = string.format('%s%06d%03d', time[1], tonumber(time[2]), number)
@@ -101,7 +107,8 @@ elseif cost > 0 then
   count = count + cost
 end
 
--- This comes after ZADD, which a server that is out of memory refuses. Such a call changes nothing.
+-- Old units are removed only after the ZADD of `addUnits`. If the server is out of memory, it
+-- refuses that ZADD, and the script then fails before it has changed anything.
 if cost > 0 then removeUncounted() end
 
 local resetAfterMs = leftMsOf(

@@ -10,7 +10,8 @@
 -- ARGV[2]  the refill rate in tokens per second, a finite decimal number above 0
 -- ARGV[3]  the cost: how many tokens to take, all or none. 0 takes none, and answers as if for 1
 -- Returns  {allowed, remaining, retryAfterMs, resetAfterMs}, where allowed is 1 or 0. A fifth value
---          of 1 follows if the identifier has too many buckets, so that another one was used
+--          of 1 follows if the identifier already has MAX_BUCKETS other buckets in use, so that
+--          the call was checked against the bucket with the closest rate
 --          error NOTNUMBER, without a change, if a stored value is not a finite decimal number
 -- @include prolong server-ms utilities/numbers
 
@@ -32,8 +33,10 @@ local function readBucket(rate)
   return unpack(redis.call('HMGET', key, 'tokens' .. suffix, 'last_refill' .. suffix))
 end
 
--- Returns the rate of the bucket for a call whose own rate has none yet. That is its own rate,
--- unless MAX_BUCKETS are in use: then it is the closest of theirs. Removes full buckets for room.
+-- Chooses the bucket for a call whose refill rate has no bucket yet, and returns the rate of the
+-- chosen bucket. Normally the call gets a new bucket with its own rate. If MAX_BUCKETS are in use,
+-- the call shares the bucket with the closest rate instead. To make room, buckets other than the
+-- first are deleted if they have refilled completely, because a missing bucket counts as full.
 local function admitRate()
   local stored, others = redis.call('HGETALL', key), {}
   for index = 1, #stored, 2 do

@@ -1,8 +1,10 @@
 import type {Clock} from '../lease/clock.js';
 
 /**
- * For how long after its TTL a lock still counts as held. The holder may have gone on renewing it
- * unseen. But without any limit, one refusal would decide about an outage days later.
+ * For how long after its TTL a lock that was last seen held still counts as held, because the
+ * holder may have gone on renewing the lock. During an outage, callers do not fall back to
+ * `ifUnavailable` while the lock counts as held (see sections/fallbacks.ts). Without a limit, a
+ * holder that was seen once would still prevent that fallback days later.
  */
 const DOUBT_MS = 60_000;
 

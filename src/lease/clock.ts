@@ -63,7 +63,7 @@ const COVERED_LAG_MS = 10;
  * The clock that leases are measured with. At least as much time passes on it as on either clock of
  * the machine.
  *
- * It follows the monotonic clock, and adds every forward step of the wall clock. The monotonic
+ * `Clock` follows the monotonic clock, and adds every forward step of the wall clock. The monotonic
  * clock may stand still while the machine is suspended, so without those steps an expired lease
  * would still seem valid afterwards. Setting the wall clock back changes nothing.
  */

@@ -177,7 +177,11 @@ function checkArguments(name: string, args: readonly unknown[]): void {
   }
 }
 
-/** A proxy would run the script on the server of the lock, and write the keys there. */
+/**
+ * Throws a `KeysApartError` unless `keys` are certainly on the same server as the lock. A sharding
+ * proxy runs the whole script on the server of the lock, so a key that belongs on another server
+ * would be written to the wrong server.
+ */
 async function checkBehindProxy(
   node: Node,
   keys: readonly string[],

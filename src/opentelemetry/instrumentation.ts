@@ -22,7 +22,10 @@ const SCOPE = 'holdfast';
 /** The usual errors of a call that does not get its lock. Their series begin at 0. */
 const USUAL_FAILURES = ['LockTimeoutError', 'QuorumError'];
 
-/** The SDK keeps no more series for a metric, so it is of no use to remember more kinds. */
+/**
+ * The maximum number of attribute combinations that `#kinds` remembers. By default the
+ * OpenTelemetry SDK keeps at most 2000 series for a metric, so more would be of no use.
+ */
 const MAX_KINDS = 2000;
 
 /** What the instrumentation records. */
@@ -187,7 +190,11 @@ export class HoldfastInstrumentation {
     for (const type of USUAL_FAILURES) failed.add(0, {...attributes, 'error.type': type});
   }
 
-  /** Without attributes of the application, the series are known before the first call. */
+  /**
+   * Begins the series of losses and failures at 0 before the first call. That is only possible if
+   * the application has not set `metricAttributes`, because the mode of the lock is then the only
+   * attribute of a lock, and its values are known.
+   */
   #beginKnownSeries(): void {
     if (this.#config.metricAttributes !== undefined) return;
     for (const mode of ['exclusive', 'shared']) this.#beginSeries({'holdfast.mode': mode});

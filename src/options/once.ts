@@ -106,8 +106,9 @@ export function keepMsOf<T>({keepMs}: OnceSettings<T>, result: T): number {
     const toError = typeof returned === 'number' ? rangeError : typeError;
     throw toError('keepMs(result)', `a number${MS}`, returned);
   }
-  // The work has run by now, and may have used up a refresh token. So a lifetime that is already
-  // over, or longer than the maximum, is no reason to throw its result away.
+  // A time below 0 or above the maximum is clamped, because throwing would discard the result. The
+  // work has run by now and might not be repeatable: it may have used up a single-use OAuth refresh
+  // token, for example.
   return Math.min(Math.max(Math.floor(returned), 0), MAX_TIMER_MS);
 }
 

@@ -51,7 +51,7 @@ export class CallGroup {
     this.#unanswered += 1;
   }
 
-  /** Notes that one of the calls is over. */
+  /** Notes that a `tryStart` call of this group is over. */
   answered(): void {
     this.#unanswered -= 1;
     if (this.#unanswered > 0) return;

@@ -110,8 +110,9 @@ export class StartChecks {
   };
 
   /**
-   * Returns which limits of a turn may stand in one script. One limit alone needs no probe for
-   * that.
+   * Returns the layout that decides which checks of this turn of the event loop may share a script
+   * call. If all checks are for the same key, they can share a call on any server, so the node does
+   * not have to be probed.
    */
   #layoutFor([first, ...others]: readonly Check[]): Layout {
     const key = first?.shared.stored.key ?? '';

@@ -107,8 +107,9 @@ export interface AdaptedClient extends RedisClient {
   findMasters?(): Promise<void>;
 
   /**
-   * Sends a script, in place of `send`. If `isReplicated`, the reply has a yes only where enough
-   * replicas have confirmed the write.
+   * Sends a script, in place of `send`. If `isReplicated` is true, each success in the script's
+   * reply is passed on only if enough replicas have confirmed the write. Otherwise that success is
+   * replaced with an `Unconfirmed`.
    */
   sendScript?(command: string, args: string[], isReplicated: boolean): Promise<unknown>;
 

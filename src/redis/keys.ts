@@ -11,7 +11,10 @@ const HASH_TAG = /^[^{]*\{(?<tag>[^}]+)\}/;
 
 const hasTag = (key: string): boolean => key.includes('{') && HASH_TAG.test(key);
 
-/** Whether a key is another possible lock key in braces, as `{a}` is for `a`. */
+/**
+ * Whether a key has the form `{x}`, where `x` has no hash tag. The keys beside such a lock key need
+ * a suffix, because the keys beside the lock key `x` also begin with `{x}`.
+ */
 const isInBraces = (key: string): boolean =>
   key.startsWith('{') && key.endsWith('}') && !hasTag(key.slice(1, -1));
 
@@ -22,7 +25,10 @@ const READERS = ':readers';
 const RESULT = ':result';
 const VALUE = ':value';
 
-/** Ends the keys beside `{a}`, which would otherwise be the same as the keys beside `a`. */
+/**
+ * The suffix of the keys beside a lock key such as `{a}`. Without the suffix, the lock keys `{a}`
+ * and `a` would have the same fencing counter, `{a}:fence`.
+ */
 const IN_BRACES = ':braces';
 
 /** The part of a key by which a Redis Cluster places it. */
@@ -38,7 +44,10 @@ export const hashTagOf = (key: string): string => HASH_TAG.exec(key)?.groups?.['
 export const isLockKey = (key: string, isCluster = true): boolean =>
   (!isCluster || hasTag(key) || !key.includes('}')) && !(key.includes('}') && endsWith(key, FENCE));
 
-/** Whether a key is probably the result or the announced value of a lock, and not a lock. */
+/**
+ * Whether a key is probably not a lock, but stores the result of `once` or the value that a holder
+ * has published with `lock.announce`.
+ */
 export const isBeside = (key: string): boolean =>
   hasTag(key) && [RESULT, VALUE].some((suffix) => endsWith(key, suffix));
 

@@ -1,10 +1,11 @@
-// Knows which keys of a node may share a script. A proxy such as twemproxy looks like one server,
-// but sends a script to the server of its first key, and does not check the other keys. A lock that
-// travelled behind another name would be written to the wrong server, and could get a second
-// holder.
+// Knows which keys of a node may share a script call. A proxy such as twemproxy looks like one
+// server, but sends a script to the server of its first key, and does not check the other keys. If
+// one call contained two locks, the second lock would be written to the server of the first lock.
+// That may be the wrong server, so the second lock could get two holders.
 //
-// So keys share a script only if they are known to be on one server. A Cluster or a Sentinel client
-// tells that by itself. Any other client is probed once, when two names would first share a script:
+// So keys share a call only if they are known to be on one server. For a Cluster or a Sentinel
+// client, the type of the client says which keys are. Any other client is probed once, when two
+// different locks would first share a call:
 //
 //   1. One script writes a marker.
 //   2. Scripts with 64 other first keys look for the marker. On one server, all of them find it.
@@ -12,7 +13,7 @@
 //
 // A single lock needs no probe: all its scripts begin with its lock key, so the keys beside the
 // lock stay with it even if the proxy ignores hash tags. A probe that fails proves nothing, and is
-// repeated. Until one has succeeded, each name travels alone.
+// repeated. Until a probe has succeeded, different locks are sent in separate calls.
 
 import {NodeError} from '../errors.js';
 import type {AdaptedClient} from './client.js';
@@ -33,10 +34,17 @@ export type RunProbe = (
 /** With two equal servers, the chance that all these keys are on the same one is 2 to the -64. */
 const SAMPLES = 64;
 
-/** The marker of a probe that was cut off expires. A slower probe is repeated, which is safe. */
+/**
+ * The TTL of the marker, so that an interrupted probe leaves no key behind. A probe that takes
+ * longer than this TTL can lose its marker. That is safe, because the probe then fails and is
+ * repeated.
+ */
 const MARKER_TTL_MS = 4000;
 
-/** After a failed probe, batching alone is no reason for another one within this time. */
+/**
+ * For this long after a failed probe, `layoutForBatch` starts no new probe, because requests can
+ * also be sent without batching. `find` still probes, because its caller needs the answer.
+ */
 const PAUSE_MS = 1000;
 
 /** Keys of a probe begin like a real key, so that the same permissions cover them. */
@@ -139,7 +147,8 @@ export class Placement {
     try {
       if (await this.#isOneServer(untagged)) return 'one server';
     } catch (error) {
-      // If the key prefix has a hash tag, the user may be allowed no key without it.
+      // If the key prefix has a hash tag, the ACL of the Redis user may forbid all keys without
+      // that tag. `NOPERM` is then expected, and the probe goes on with keys that have the tag.
       const isForbidden = error instanceof NodeError && error.replyCode === 'NOPERM';
       if (!isForbidden || !hasTag) throw error;
     }
@@ -169,7 +178,8 @@ export class Placement {
       deleting.catch(() => {});
       return true;
     }
-    // A marker that a restart or a fail-over has lost is not found either.
+    // Some reads have missed the marker. That proves several servers only if the marker still
+    // existed when it was deleted, because a restart, a fail-over or its TTL may have removed it.
     if (await deleting) return false;
     throw new NodeError(
       this.#node,

@@ -14,7 +14,10 @@ const MEMORY_MS = 5000;
 /** For each node and slot, until when the slot counts as moving. */
 const movingUntil = new WeakMap<Node, Map<number, number>>();
 
-/** ioredis follows the redirections for a moving slot until it gives up with the second message. */
+/**
+ * Matches the errors for a moving slot. Redis replies `TRYAGAIN`, but ioredis retries and follows
+ * redirections until it gives up with its own error, "Too many Cluster redirections".
+ */
 const MOVING = /\bTRYAGAIN\b|Too many Cluster redirections/;
 
 /** Whether a reply says that a Cluster has only some of the keys of a script on one server. */
@@ -71,8 +74,9 @@ function sendByKey(
     const [reply] = await runOn(node, script, [key], args, Math.max(timeoutMs, MEMORY_MS));
     return Number(reply);
   };
-  // The client may retry a step for seconds, and even send it after later commands. Failing as
-  // `late` makes the claim repeat its release when the reply comes.
+  // The client may retry one of the single-key scripts for seconds, so that script can set the lock
+  // after our release has run. If the request has failed as `late`, its claim (lease/claim.ts)
+  // sends the release again when the reply finally comes.
   const timer = setTimeout(() => request.failed(index, pendingError, 'late'), timeoutMs);
   whileMoving(run, request)
     .finally(() => clearTimeout(timer))

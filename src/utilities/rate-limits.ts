@@ -44,7 +44,8 @@ export interface TokenBucketOptions {
   /** How much a full bucket has: a whole number of at least 1. */
   readonly capacity: number;
   /**
-   * How much is added per second: a number above 0. An empty bucket must be full within 2^53-1 ms.
+   * How much is added per second: a number above 0. The rate must be high enough to refill an empty
+   * bucket within 2^53-1 ms.
    */
   readonly refillPerSecond: number;
   /**

@@ -54,7 +54,7 @@ function adapt(client: SupportedClient): AdaptedClient {
       );
     }
 
-    // ioredis is tested first because its clients also have `sendCommand`, like those of `redis`.
+    // ioredis is tested first, because both ioredis clients and `redis` clients have `sendCommand`.
     if (isIoredis(client)) return fromIoredis(client);
     if (isNodeRedis(client)) return fromNodeRedis(client);
     if (isUpstash(client)) return fromUpstash(client);

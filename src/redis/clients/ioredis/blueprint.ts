@@ -19,8 +19,8 @@ export type Blueprint =
       readonly options: object;
     };
 
-// These options can be left out, because they do not affect which server the client connects to or
-// how it logs in. The thread has its own strategy for connecting again.
+// A blueprint leaves out the options below, because none of these options affects which server the
+// client connects to or how the client logs in. The thread has its own strategy for reconnecting.
 const IRRELEVANT_OPTIONS = new Set([
   'retryStrategy',
   'sentinelRetryStrategy',

@@ -46,7 +46,7 @@ export interface Socket {
 /** The class `Cluster` of ioredis. */
 export interface IoredisCluster extends Ioredis {
   refreshSlotsCache?(callback: () => void): void;
-  /** The addresses of the servers of each hash slot. The first address is that of the master. */
+  /** The addresses of the servers of each hash slot. The master's address comes first. */
   readonly slots?: readonly (readonly string[])[];
   duplicate(overrideStartupNodes?: [], override?: object): IoredisSubscriber;
   nodes(role?: 'master'): Ioredis[];
