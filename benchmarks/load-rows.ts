@@ -40,7 +40,9 @@ async function withShortTimeout(run: Run): Promise<void> {
   const forMs = run.isQuick ? 200 : 5000;
 
   await throttled(run, {timeoutMs: SHORT_TIMEOUT_MS}, async (subject, worker) => {
-    const flatOut = {inFlight: 128, count: Infinity, forMs: forMs / 5};
+    const flatOut = {inFlight: 128, count: Infinity, forMs: forMs / 2};
+    // The first requests of a client are not batched, and would make the capacity look too low.
+    await worker.call('pairs', subject, {...flatOut, forMs: forMs / 10});
     const capacity = (await worker.call('pairs', subject, flatOut)).perSecond;
 
     const arrivals = {perSecond: CALLS_PER_SECOND, forMs, lingerMs: SHORT_TIMEOUT_MS};

@@ -21,7 +21,7 @@ export interface Checked {
 
 const PROGRAM = fileURLToPath(new URL('rate-checks.worker.js', import.meta.url));
 const NAMES = 10_000;
-const COUNT = 200_000;
+const COUNT = 50_000;
 const NEVER_REACHED = 1_000_000;
 
 async function cpuUsOf(redis: Redis): Promise<number> {
@@ -50,7 +50,7 @@ export async function measureChecks(library: string): Promise<Record<string, num
 
   try {
     await once(child, 'message');
-    await run({count: COUNT / 4, names: NAMES, limit: NEVER_REACHED});
+    await run({count: COUNT, names: NAMES, limit: NEVER_REACHED});
     const many = await run({count: COUNT, names: NAMES, limit: NEVER_REACHED});
     const one = await run({count: COUNT, names: 1, limit: NEVER_REACHED});
     const first = await run({count: NAMES, names: NAMES, limit: 100});

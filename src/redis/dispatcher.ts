@@ -160,6 +160,13 @@ class HeldRequest implements HeldAttempt {
     return this.#hasLeft || this.#request.isCancelled();
   }
 
+  couldGetQuorum(): boolean {
+    const {nodes, quorum} = this.#request.rules;
+    const entries = entriesOf.get(this.#request) ?? [];
+    const full = entries.filter((other) => other !== this && !other.#place.throttle.couldFollow);
+    return nodes - full.length >= quorum;
+  }
+
   send(now: number): void {
     const request = this.#request;
     this.#hasLeft = true;

@@ -61,6 +61,7 @@ export function attemptOn(
       delayedAt: -Infinity,
       size,
       isOver: () => hasLeft,
+      couldGetQuorum: () => true,
       delayed: () => {},
       send(now) {
         hasLeft = true;

@@ -2,18 +2,31 @@
 // cancelled. A request that was sent can be neither: renewals would wait behind it until their
 // locks are lost, and the server would spend its time on callers that have long given up.
 //
-// Only attempts are held back, which are the first requests of callers. Renewals, releases and all
-// other requests are sent at once, so they wait behind at most one window of attempts:
+// Only attempts are held back, which are the requests of callers that have no place in a wait queue
+// yet. Renewals, releases and all other requests are sent at once, so they wait behind at most one
+// window of attempts:
 //
 //   attempts ─▶ held back, by deadline ─▶ at most `window` in flight ─┬─▶ server
 //   renewals, releases ───────────────────────────────────────────────┘
 //
-// The window is adjusted as in TCP. It doubles with each round trip while attempts wait for it, and
-// shrinks while even the quickest replies spend two ticks in a queue. The server therefore always
-// has work, but little more than a tenth of a second of it.
+// The window is adjusted as in TCP. It doubles with each round trip while attempts wait for it. A
+// timer ticks every 40 ms, and shrinks the window if even the quickest replies have spent two ticks
+// in a queue. The server therefore always has work, but little more than a tenth of a second of it.
 //
-// The attempt with the earliest deadline goes first, unless its reply would come too late. Such an
-// attempt stays here, in case the server gets faster, and is refused at its deadline.
+// The order in which attempts leave depends on the time that their callers have left:
+//
+//   little              some                  enough
+//   ├───────────────────┼─────────────────────┼──────────────────────────▶ deadline
+//   now                 1.5 × latest reply    3 × latest reply
+//   not sent            ◀── sent second ──────┤├── sent first ───────────▶
+//
+// In a long overload, the earliest deadline always belongs to a caller that is about to give up. If
+// that caller went first, every reply that is a little slower than the last would come too late. An
+// attempt that is not sent stays here, in case the server gets faster, until its deadline.
+//
+// Several nodes each have a throttle, and must send the same attempts at about the same time, or
+// few attempts would get a quorum. So a node leads with an attempt only if enough other nodes have
+// room to follow, and those nodes then send that attempt before any other.
 
 import {EarliestTimer} from '../common/earliest-timer.js';
 import {afterInput, afterTurn} from '../common/runtime.js';
@@ -33,16 +46,14 @@ const MIN_GROUP = 1 / 4;
 
 const TICK_MS = 40;
 
-/**
- * An attempt is sent only if its caller can wait this many times as long as the latest reply took.
- */
-const SAFETY_FACTOR = 1.5;
+/** An attempt is sent only if its caller can wait this many times as long as the latest reply. */
+const MIN_TIME_FACTOR = 1.5;
 
 /**
- * The same for the first of several nodes to choose an attempt. The other nodes have yet to send
- * it, and then the nodes need another round trip to agree on the fencing token.
+ * With this many times the latest reply, a caller has enough time for a slower reply, or for the
+ * second round trip in which several nodes agree on a fencing token.
  */
-const QUORUM_SAFETY_FACTOR = 5;
+const ENOUGH_TIME_FACTOR = 3;
 
 /** An attempt that waits in a throttle. */
 export interface HeldAttempt {
@@ -54,6 +65,8 @@ export interface HeldAttempt {
   readonly size: number;
   /** Whether the attempt has been sent or refused, or is not wanted any more. */
   isOver(): boolean;
+  /** Whether enough other nodes could send the attempt now, so that it would get a quorum. */
+  couldGetQuorum(): boolean;
   send(now: number): void;
   delayed(): void;
   refuse(error: NodeError): void;
@@ -61,7 +74,6 @@ export interface HeldAttempt {
 
 /** What a `Throttle` asks of its node. */
 export interface ThrottledNode {
-  readonly isOneOfSeveral: boolean;
   /**
    * Whether every call fails soon without being sent, so that holding one back only delays that.
    */
@@ -80,7 +92,7 @@ export class Throttle {
   readonly #held: HeldAttempt[] = [];
   /** The attempts that have not been reported as delayed, in order of arrival. */
   readonly #unreported: HeldAttempt[] = [];
-  /** The held attempts that another node has sent already. */
+  /** The held attempts that another node has sent already, sorted by deadline. */
   readonly #preferred: HeldAttempt[] = [];
   #window = INITIAL_WINDOW;
   #inFlight = 0;
@@ -108,8 +120,17 @@ export class Throttle {
     return this.#inFlight === 0 && !this.isHolding;
   }
 
-  get hasAttemptsInFlight(): boolean {
-    return this.#inFlight > 0;
+  /** Whether this node has room for one more attempt with which another node leads. */
+  get couldFollow(): boolean {
+    return this.#room() > this.#preferred.length;
+  }
+
+  /**
+   * Whether the reply to attempts of this size, if they are sent now, shows how far away the server
+   * is. The reply to more attempts also includes the time that the server needs for them.
+   */
+  wouldMeasureRoundTrip(size: number): boolean {
+    return this.#inFlight === 0 && size <= MIN_WINDOW;
   }
 
   /** Whether new attempts of this size can be sent at once. Otherwise pass them to `hold`. */
@@ -118,18 +139,16 @@ export class Throttle {
   }
 
   hold(attempt: HeldAttempt): void {
-    this.#held.splice(this.#firstAfter(attempt.deadline), 0, attempt);
+    this.#held.splice(firstAfter(this.#held, attempt.deadline), 0, attempt);
     this.#unreported.push(attempt);
     this.#sendSoon();
     this.#keepTicking();
   }
 
-  /**
-   * Lets a held attempt go before the others, because another node has sent it. If overloaded nodes
-   * each chose their own attempts, few would get a quorum.
-   */
+  /** Lets a held attempt go before the others, because another node has sent it. */
   prefer(attempt: HeldAttempt): void {
-    this.#preferred.push(attempt);
+    this.#preferred.splice(firstAfter(this.#preferred, attempt.deadline), 0, attempt);
+    this.#sendSoon();
   }
 
   /** Notes that attempts were sent. */
@@ -164,7 +183,8 @@ export class Throttle {
   }
 
   /**
-   * Waits until the end of the turn, in which the replies that have just come cause their releases.
+   * Sends the next attempts at the end of this turn of the event loop. Callers that have just got
+   * their lock may release it until then, and those releases must go first.
    */
   #sendSoon(): void {
     if (this.#isSendingSoon) return;
@@ -177,42 +197,47 @@ export class Throttle {
 
   #sendNext(): void {
     const now = this.#clock.now();
-    const repliedBy = now + SAFETY_FACTOR * this.#times.latestMs;
-    const first = this.#firstAfter(repliedBy);
-    this.#isWindowFull = first < this.#held.length;
     const room = this.#room();
-    if (room === 0) return;
+    const following = this.#sendFrom(this.#preferred, room, now);
+    // If there is room left, the remaining preferred attempts have too little time to be sent.
+    if (following < room) this.#preferred.length = 0;
+    const size = following + this.#sendFrom(this.#held, room - following, now);
 
-    let size = 0;
-    const sendFrom = (attempts: HeldAttempt[], start: number): void => {
-      let end = start;
-      for (; end < attempts.length && size < room; end += 1) {
-        const attempt = attempts[end];
-        if (attempt === undefined || attempt.isOver() || attempt.deadline <= repliedBy) continue;
-        size += attempt.size;
-        attempt.send(now);
-      }
-      attempts.splice(start, end - start);
-    };
-    sendFrom(this.#preferred, 0);
-    sendFrom(
-      this.#held,
-      this.#node.isOneOfSeveral ? this.#firstForQuorum(now, first, room) : first,
-    );
-    this.#isWindowFull = first < this.#held.length;
+    const lastDeadline = this.#held.at(-1)?.deadline ?? -Infinity;
+    this.#isWindowFull = lastDeadline > now + MIN_TIME_FACTOR * this.#times.latestMs;
 
     // Without a new reply, we would never learn that the server has become fast enough again.
-    if (size === 0 && this.#inFlight === 0) {
+    if (size === 0 && this.#inFlight === 0 && !this.#isWindowFull) {
       while (this.#held.at(-1)?.isOver() === true) this.#held.pop();
       if ((this.#held.at(-1)?.deadline ?? now) > now) this.#held.pop()?.send(now);
     }
     this.#node.flush();
   }
 
-  /** Returns where the attempts begin that have time for a quorum, or else have the most time. */
-  #firstForQuorum(now: number, firstServable: number, room: number): number {
-    const firstSafe = this.#firstAfter(now + QUORUM_SAFETY_FACTOR * this.#times.latestMs);
-    return Math.max(firstServable, Math.min(firstSafe, this.#held.length - room));
+  /**
+   * Sends attempts of a list in the order that the top of this file shows, until they fill `room`.
+   * Removes those attempts from the list, and returns their size.
+   */
+  #sendFrom(attempts: HeldAttempt[], room: number, now: number): number {
+    const {latestMs} = this.#times;
+    const firstServable = firstAfter(attempts, now + MIN_TIME_FACTOR * latestMs);
+    let size = 0;
+    /** Returns whether the attempt is done with, because it is sent now or is not wanted. */
+    const trySend = (attempt: HeldAttempt | undefined): boolean => {
+      if (attempt === undefined || size >= room) return false;
+      if (attempt.isOver()) return true;
+      if (!attempt.couldGetQuorum()) return false;
+      size += attempt.size;
+      attempt.send(now);
+      return true;
+    };
+
+    let start = firstAfter(attempts, now + ENOUGH_TIME_FACTOR * latestMs);
+    let end = start;
+    while (trySend(attempts[end])) end += 1;
+    while (start > firstServable && trySend(attempts[start - 1])) start -= 1;
+    attempts.splice(start, end - start);
+    return size;
   }
 
   /** Returns how many locks can be sent now. */
@@ -223,18 +248,6 @@ export class Throttle {
     // Only attempts that are alone in flight can measure that.
     const mustMeasure = this.#isBehind && this.#window === MIN_WINDOW;
     return room >= this.#window * (mustMeasure ? 1 : MIN_GROUP) ? room : 0;
-  }
-
-  /** Returns the index of the first held attempt whose deadline is after a time. */
-  #firstAfter(time: number): number {
-    let low = 0;
-    let high = this.#held.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#held[middle]?.deadline ?? Infinity) > time) high = middle;
-      else low = middle + 1;
-    }
-    return low;
   }
 
   #keepTicking(): void {
@@ -249,7 +262,7 @@ export class Throttle {
 
     // Waiting one more tick lets most callers time out by themselves. A refusal would make each of
     // them prepare a retry first, which costs a busy process more than the request would have.
-    const expired = this.#held.splice(0, this.#firstAfter(this.#tickBeforeLastAt));
+    const expired = this.#held.splice(0, firstAfter(this.#held, this.#tickBeforeLastAt));
     this.#refuse(expired, () => this.#node.overloadError());
     this.#reportDelayed(now);
     takeWhile(this.#preferred, (attempt) => attempt.isOver());
@@ -308,4 +321,16 @@ export class Throttle {
 function takeWhile<T>(list: T[], isTaken: (item: T) => boolean): readonly T[] {
   const firstLeft = list.findIndex((item) => !isTaken(item));
   return list.splice(0, firstLeft === -1 ? list.length : firstLeft);
+}
+
+/** Returns the index of the first attempt whose deadline is after a time, in a sorted list. */
+function firstAfter(attempts: readonly HeldAttempt[], time: number): number {
+  let low = 0;
+  let high = attempts.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((attempts[middle]?.deadline ?? Infinity) > time) high = middle;
+    else low = middle + 1;
+  }
+  return low;
 }

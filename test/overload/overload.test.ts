@@ -167,17 +167,22 @@ describe('a Redis that gets more requests than it can take', () => {
     expect(served.reduce((sum, count) => sum + count)).to.be.at.least(0.8 * 2 * CAPACITY);
   });
 
-  it('keeps serving callers as one of three nodes that are all overloaded', async () => {
-    const servers = [4, 5, 6].map((msPerLock) => newServer(msPerLock));
-    const clients = servers.map((server) => server.connect());
-    const locker = await newLocker(clients, {timeoutMs: 1000});
+  // The second fastest node decides how many quorums there can be.
+  for (const speeds of [
+    [4, MS_PER_LOCK, 6],
+    [1, MS_PER_LOCK, MS_PER_LOCK],
+  ]) {
+    it(`works at its capacity as three nodes that need ${speeds.join(', ')} ms for a lock`, async () => {
+      const servers = speeds.map((msPerLock) => newServer(msPerLock));
+      const clients = servers.map((server) => server.connect());
+      const locker = await newLocker(clients, {timeoutMs: 1000});
 
-    const {servedAt} = await clock.until(load(locker, {seconds: 6}));
+      const {servedAt} = await clock.until(load(locker, {seconds: 6}));
 
-    // Nodes that execute a request at different times need a third one to agree on a fencing token.
-    expect(servedAt.filter((at) => at >= 2).length / 4).to.be.at.least(0.3 * CAPACITY);
-    for (const server of servers) expect(server.backlogMs).to.be.below(500);
-  });
+      expect(servedAt.filter((at) => at >= 2).length / 4).to.be.at.least(0.8 * CAPACITY);
+      for (const server of servers) expect(server.backlogMs).to.be.below(500);
+    });
+  }
 
   it('builds up no backlog as the only slow one of three nodes', async () => {
     const slow = newServer(20);
