@@ -19,7 +19,7 @@ export class Dispatcher {
   readonly #node: Node;
   /** How many nodes the locker has. */
   readonly #nodes: number;
-  /** The attempts that the throttle has let go, until `flush` sends them. */
+  /** The requests for this node alone, until `flush` sends them. */
   readonly #outbox: LockRequest[] = [];
 
   constructor(node: Node, nodes: number) {
@@ -68,13 +68,14 @@ export class Dispatcher {
     if (rest !== undefined) node.send(rest, server);
   }
 
-  /** Sends a request at once, even if the node is down or overloaded. */
-  sendAlone(request: LockRequest): void {
-    if (this.#checkTogether(request)) this.#node.send(new Batch(request));
+  /** Makes the next `flush` send a request, even if the node is down or overloaded. */
+  add(request: LockRequest): void {
+    if (this.#checkTogether(request)) this.#outbox.push(request);
   }
 
-  /** Sends the attempts that the throttle has just let go. */
+  /** Sends the requests that were added, and the attempts that the throttle has just let go. */
   flush(): void {
+    if (this.#outbox.length === 0) return;
     const requests = this.#outbox.splice(0);
     for (const batch of batchesOf(requests, this.#nodes, this.layoutFor(requests))) {
       this.#node.send(batch);

@@ -184,6 +184,30 @@ describe('a Redis that gets more requests than it can take', () => {
     });
   }
 
+  it('gets one call for the fencing tokens that it has to raise as one of three nodes', async () => {
+    const ahead = new MemoryRedis({clock});
+    const behind = new MemoryRedis({clock});
+    let calls = 0;
+    const counted: RedisClient = {
+      send(command, args) {
+        if (command === 'EVALSHA') calls += 1;
+        return behind.send(command, args);
+      },
+    };
+    const locker = await newLocker([ahead, counted, newServer().connect(50)]);
+    const names = Array.from({length: 16}, (_, index) => `order:${index}`);
+    for (const name of names) {
+      await clock.until(ahead.send('SET', [`{lock:${name}}:fence`, String(2 ** 52)]));
+    }
+    calls = 0;
+
+    const locks = await clock.until(Promise.all(names.map((name) => locker.acquire(name))));
+
+    expect(locks.map(({fence}) => fence)).to.deep.equal(names.map(() => 2 ** 52 + 1));
+    // One call acquires the locks, and one raises their counters.
+    expect(calls).to.equal(2);
+  });
+
   it('builds up no backlog as the only slow one of three nodes', async () => {
     const slow = newServer(20);
     const clients = [newServer(0.1), newServer(0.1), slow].map((server) => server.connect());
