@@ -1,75 +1,58 @@
-interface Place<Item> {
-  readonly item: Item;
-  previous: Place<Item> | undefined;
-  next: Place<Item> | undefined;
-}
+import {OrderedList, type Link} from '../common/ordered-list.js';
 
-/**
- * Items in the order of their `arrival`. This is a doubly linked list, because any item may leave
- * at any time, and an array would have to be searched and shifted for each of them.
- */
+/** Items in the order of their `arrival`. Any item may leave at any time, in constant time. */
 export class Line<Item extends {readonly arrival: number}> {
-  readonly #places = new Map<Item, Place<Item>>();
-  #first: Place<Item> | undefined;
-  #last: Place<Item> | undefined;
+  readonly #list = new OrderedList<Item>();
+  readonly #links = new Map<Item, Link<Item>>();
   /**
    * Where the latest item was inserted that did not belong at the end. Such items are callers whose
    * requests Redis has refused, one after the other, so the next one belongs close by.
    */
-  #cursor: Place<Item> | undefined;
+  #cursor: Link<Item> | undefined;
 
   get first(): Item | undefined {
-    return this.#first?.item;
+    return this.#list.first;
   }
 
   get length(): number {
-    return this.#places.size;
+    return this.#list.size;
   }
 
   /** Whether one of the first `count` items passes a test. */
   someOfFirst(count: number, test: (item: Item) => boolean): boolean {
-    let place = this.#first;
-    for (let tested = 0; tested < count && place !== undefined; tested += 1) {
-      if (test(place.item)) return true;
-      place = place.next;
+    let link = this.#list.firstLink;
+    for (let tested = 0; tested < count && link !== undefined; tested += 1) {
+      if (test(link.item)) return true;
+      link = link.next;
     }
     return false;
   }
 
   /** Inserts an item behind all that arrived earlier, and ahead of all that arrived later. */
   add(item: Item): void {
-    const isLast = this.#last === undefined || this.#last.item.arrival < item.arrival;
-    const previous = isLast ? this.#last : this.#placeBefore(item.arrival);
-    const next = previous === undefined ? this.#first : previous.next;
-
-    const place = {item, previous, next};
-    this.#link(previous, place);
-    this.#link(place, next);
-    this.#places.set(item, place);
-    if (!isLast) this.#cursor = place;
+    const {last} = this.#list;
+    if (last === undefined || last.arrival < item.arrival) {
+      this.#links.set(item, this.#list.add(item));
+    } else {
+      this.#cursor = this.#list.insertAfter(this.#linkBefore(item.arrival), item);
+      this.#links.set(item, this.#cursor);
+    }
   }
 
   delete(item: Item): void {
-    const place = this.#places.get(item);
-    if (place === undefined) return;
+    const link = this.#links.get(item);
+    if (link === undefined) return;
 
-    this.#link(place.previous, place.next);
-    this.#places.delete(item);
-    if (this.#cursor === place) this.#cursor = place.previous;
+    if (this.#cursor === link) this.#cursor = link.previous;
+    this.#list.remove(link);
+    this.#links.delete(item);
   }
 
-  /** Returns the place of the last item that arrived before `arrival`. */
-  #placeBefore(arrival: number): Place<Item> | undefined {
-    let place = this.#cursor ?? this.#first;
-    while (place?.next !== undefined && place.next.item.arrival < arrival) place = place.next;
-    while (place !== undefined && place.item.arrival > arrival) place = place.previous;
-    return place;
-  }
-
-  #link(previous: Place<Item> | undefined, next: Place<Item> | undefined): void {
-    if (previous === undefined) this.#first = next;
-    else previous.next = next;
-    if (next === undefined) this.#last = previous;
-    else next.previous = previous;
+  /** Returns the link of the last item that arrived before `arrival`. */
+  #linkBefore(arrival: number): Link<Item> | undefined {
+    let link = this.#cursor ?? this.#list.firstLink;
+    while (link?.next !== undefined && link.next.item.arrival < arrival) link = link.next;
+    while (link !== undefined && link.item.arrival > arrival) link = link.previous;
+    return link;
   }
 }

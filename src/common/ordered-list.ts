@@ -6,8 +6,8 @@ export interface Link<T> {
 }
 
 /**
- * Items in the order in which they were added, each added and removed in constant time. An array
- * would have to be shifted for each removal, and a `Set` keeps removed items in memory for long.
+ * A doubly linked list, whose items are added and removed in constant time. An array would have to
+ * be shifted for each removal, and a `Set` keeps removed items in memory for long.
  */
 export class OrderedList<T> {
   #first: Link<T> | undefined;
@@ -22,6 +22,10 @@ export class OrderedList<T> {
     return this.#first?.item;
   }
 
+  get firstLink(): Link<T> | undefined {
+    return this.#first;
+  }
+
   get last(): T | undefined {
     return this.#last?.item;
   }
@@ -33,12 +37,19 @@ export class OrderedList<T> {
     return items;
   }
 
-  /** Returns the link with which the item is removed. */
+  /** Adds an item at the end. Returns the link with which the item is removed. */
   add(item: T): Link<T> {
-    const link: Link<T> = {item, previous: this.#last, next: undefined};
-    if (this.#last === undefined) this.#first = link;
-    else this.#last.next = link;
-    this.#last = link;
+    return this.insertAfter(this.#last, item);
+  }
+
+  /** Adds an item behind `previous`, or at the beginning if `previous` is undefined. */
+  insertAfter(previous: Link<T> | undefined, item: T): Link<T> {
+    const next = previous === undefined ? this.#first : previous.next;
+    const link: Link<T> = {item, previous, next};
+    if (previous === undefined) this.#first = link;
+    else previous.next = link;
+    if (next === undefined) this.#last = link;
+    else next.previous = link;
     this.#size += 1;
     return link;
   }
