@@ -117,7 +117,7 @@ export function mayHandOver({lease, from, to, deadline, now, isSubscribed}: Hand
   );
 }
 
-/** Whether Redis would store the same for both requests, so that one token can serve both. */
+/** Whether two requests have the same mode, label and TTL, so that one token can serve both. */
 export const isAlike = (one: Request, other: Request): boolean =>
   one.resources.length === 1 &&
   other.resources.length === 1 &&

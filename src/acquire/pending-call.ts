@@ -61,8 +61,8 @@ export class PendingCall {
   onGranted(lease: Lease): void {
     const {quorum, caller, closing, resolve} = this.#options;
     this.#isSettled = true;
-    // A new holder need not wait until its timer is removed. Only a listener on a signal of the
-    // application goes at once, because the application can see it.
+    // Removing the timer of the call would delay the new holder, so that is done later. But our
+    // listener on the application's signal is removed now, because the application could notice it.
     const deadline = this.#deadline;
     if (caller.request.signal !== undefined) deadline?.close();
     else if (deadline !== undefined) afterInput(() => deadline.close());
