@@ -2,7 +2,7 @@ import {NodeError} from '../errors.js';
 import {Batch} from './batch.js';
 import {batchesOf, couldShare} from './batching.js';
 import type {LockRequest} from './lock-script.js';
-import {hasNode} from './node-set.js';
+import {countNodes, hasNode, withNode, withoutNode} from './node-set.js';
 import type {Node} from './node.js';
 import {areTogether, KeysApartError, type Layout} from './placement.js';
 import type {HeldAttempt, Throttle} from './throttle.js';
@@ -162,10 +162,13 @@ class HeldRequest implements HeldAttempt {
   }
 
   couldGetQuorum(): boolean {
-    const {nodes, quorum} = this.#request.rules;
-    const entries = entriesOf.get(this.#request) ?? [];
-    const full = entries.filter((other) => other !== this && !other.#place.throttle.couldFollow);
-    return nodes - full.length >= quorum;
+    const {awaited, quorum} = this.#request.rules;
+    // A node that is down may have room, but would not add a vote.
+    let voters = awaited;
+    for (const other of entriesOf.get(this.#request) ?? []) {
+      if (!other.#place.throttle.couldFollow) voters = withoutNode(voters, other.#place.node);
+    }
+    return countNodes(withNode(voters, this.#place.node)) >= quorum;
   }
 
   send(now: number): void {

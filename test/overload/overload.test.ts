@@ -184,6 +184,16 @@ describe('a Redis that gets more requests than it can take', () => {
     });
   }
 
+  it('works at its capacity as two nodes while a third one is down', async () => {
+    const down: RedisClient = {send: () => new Promise(() => {})};
+    const clients = [newServer(4).connect(), newServer().connect(), down];
+    const locker = await newLocker(clients, {timeoutMs: 1000});
+
+    const {servedAt} = await clock.until(load(locker, {seconds: 6}));
+
+    expect(servedAt.filter((at) => at >= 2).length / 4).to.be.at.least(0.8 * CAPACITY);
+  });
+
   it('gets one call for the fencing tokens that it has to raise as one of three nodes', async () => {
     const ahead = new MemoryRedis({clock});
     const behind = new MemoryRedis({clock});
