@@ -1,3 +1,4 @@
+import {nameInError} from './common/printable.js';
 import {findCause} from './common/find-cause.js';
 import {recogniseAcrossCopies} from './common/across-copies.js';
 
@@ -211,7 +212,7 @@ export class LockerClosedError extends HoldfastError {
 }
 
 const list = (resources: readonly string[]): string =>
-  resources.map((resource) => JSON.stringify(resource)).join(', ');
+  resources.map((resource) => nameInError(resource)).join(', ');
 
 /**
  * @internal Gives an error of holdfast the stack of the caller that awaits it. The original stack

@@ -17,3 +17,12 @@ export const jsonLine = (value: unknown): string =>
 /** Escapes a character the way JSON does: `\u001b`. */
 const escaped = (character: string): string =>
   character.replaceAll(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+const MAX_NAME_LENGTH_IN_ERROR = 200;
+
+/** Quotes a name for the message of an error. A long name is cut, so that it cannot flood a log. */
+export function nameInError(name: string): string {
+  if (name.length <= MAX_NAME_LENGTH_IN_ERROR) return JSON.stringify(name);
+  const beginning = JSON.stringify(name.slice(0, MAX_NAME_LENGTH_IN_ERROR));
+  return `${beginning}… (${name.length} characters)`;
+}

@@ -1,3 +1,4 @@
+import {nameInError} from '../common/printable.js';
 import {recogniseAcrossCopies} from '../common/across-copies.js';
 import {HoldfastError} from '../index.js';
 
@@ -28,7 +29,7 @@ export class LeadershipEndedError extends HoldfastError {
     options?: ErrorOptions,
   ) {
     const why = options?.cause instanceof Error ? ` (${options.cause.message})` : '';
-    super(`The leadership of ${JSON.stringify(election)} ended: ${TEXTS[ending]}${why}`, options);
+    super(`The leadership of ${nameInError(election)} ended: ${TEXTS[ending]}${why}`, options);
   }
 
   static {

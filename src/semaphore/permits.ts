@@ -4,6 +4,7 @@
 // number of holders. Several nodes cannot count by a vote, so there each permit is an exclusive
 // lock of its own, `{name}:permit:0` and so on (separate-permits.ts).
 
+import {nameInError} from '../common/printable.js';
 import type {Acquirer} from '../acquire/acquirer.js';
 import {checkWhole} from '../common/check.js';
 import type {Inspector} from '../inspect/inspector.js';
@@ -86,7 +87,7 @@ export class Permits {
     const isOurs = Array.isArray(resources) && resources[0] === this.lockNames[0];
     if (!isOurs) {
       throw new RangeError(
-        `Expected \`detached\` to be a permit of the semaphore ${JSON.stringify(this.#name)}, got a lock or a permit with another name`,
+        `Expected \`detached\` to be a permit of the semaphore ${nameInError(this.#name)}, got a lock or a permit with another name`,
       );
     }
     // The token comes from outside. A wrong count must not make the script loop for long.
