@@ -196,7 +196,7 @@ describe('the command line', function () {
   it('names the packages to choose from when none is installed', async () => {
     await using copy = await copyBeside();
 
-    const one = holdfast([], ['who', 'x'], {}, copy.folder);
+    const one = holdfast([group.master.url], ['who', 'x'], {}, copy.folder);
 
     expect(await one.ended).to.equal(69);
     expect(one.stderr).to.equal(

@@ -121,13 +121,17 @@ describe('the URL of a Redis', () => {
     '': 'of something else',
     'http://user:secret@host': 'of something else',
     'host:6379:secret': 'of something else',
-    'shop.redis.cache.windows.net:6380,password=secret=,ssl=True': 'of something else',
+    'shop.redis.cache.windows.net:6380,password=secret=,ssl=True':
+      'Write rediss://:<password>@host:port',
     'redis-cli -h host -a secret': 'with a space',
     'redis://': 'in another form',
     'redis://user:secret': 'an invalid host or port',
     'redis://user:secret@host:99999': 'an invalid host or port',
     'redis://user:50%secret@host': 'write it as "%25"',
-    'redis://one,two': 'in another form',
+    'redis://one,two': 'Give each server a whole URL',
+    'redis://:secret@h:1,h:2,h:3/2': 'Give each server a whole URL',
+    'h:1/2, h:2/2': 'Give each server a whole URL',
+    'redis+sentinel://one,two': 'in another form',
     'redis://host/abc': 'a database that is no number',
     'redis://host/1x': 'a database that is no number',
     'redis://host/-1': 'a database that is no number',
@@ -241,6 +245,34 @@ describe('the nodes of a command', () => {
     expect(addressesOf(env)).to.deep.equal(['redis://a:1']);
     expect(addressesOf({...env, REDIS_URLS: ''})).to.deep.equal(['redis://b:2']);
     expect(addressesOf({})).to.deep.equal(['redis://127.0.0.1:6379']);
+  });
+
+  it('are the default with a warning if a variable is set but blank', () => {
+    for (const REDIS_URL of ['', '\r', '""']) {
+      expect(nodesOf({}, {REDIS_URL})[0]?.warnings).to.deep.equal([
+        'REDIS_URL is set but blank, so the default redis://127.0.0.1:6379 is used',
+      ]);
+    }
+    expect(nodesOf({}, {})[0]?.warnings).to.deep.equal([]);
+    expect(nodesOf({}, {REDIS_URLS: '', REDIS_URL: 'a:1'})[0]?.warnings).to.deep.equal([]);
+  });
+
+  it('can have a separator after the last server', () => {
+    for (const REDIS_URLS of [
+      'a:1, b:2;\r\n[::1]:3,',
+      'redis://a:1,redis://b:2;redis://[::1]:3;\n',
+    ]) {
+      expect(addressesOf({REDIS_URLS})).to.deep.equal([
+        'redis://a:1',
+        'redis://b:2',
+        'redis://[::1]:3',
+      ]);
+    }
+  });
+
+  it('keep a final comma that may belong to a password or a path', () => {
+    expect(nodesOf({}, {REDIS_URL: 'redis://a?password=b@c:1,'})[0]?.password).to.equal('b@c:1,');
+    expect(addressesOf({REDIS_URL: '/run/redis@a:1,'})).to.deep.equal(['/run/redis@a:1,']);
   });
 
   it('come from a variable whose name begins with the byte order mark of its file', () => {

@@ -21,6 +21,9 @@ const SEPARATOR = String.raw`(?:\s*[,;]\s*|\s+)`;
 const BEFORE_SCHEME = new RegExp(String.raw`["']?${SEPARATOR}["']?(?=[\w+]+://)`);
 const BEFORE_SOCKET = new RegExp(String.raw`${SEPARATOR}(?=/[^@]*$)`);
 
+const SERVER_AND_SEPARATOR =
+  /^((?!unix:|\/)(?:[\w+]+:\/\/)?(?:[^?]*@)?[\w.:[\]-]+(?:\/\d*)?)\s*[,;]$/i;
+
 /**
  * Returns the nodes that vote on a lock. A Cluster is one node.
  *
@@ -30,8 +33,8 @@ export function nodesOf(
   {redis = [], cluster}: ConnectionValues,
   env: Environment,
 ): readonly RedisUrl[] {
-  const lists = redis.length > 0 ? redis : [urlsInEnvironment(env) ?? DEFAULT_URL];
-  const urls = lists.flatMap(splitList).map(parseRedisUrl);
+  const lists = redis.length > 0 ? redis : [urlsInEnvironment(env) ?? []].flat();
+  const urls = lists.length > 0 ? lists.flatMap(splitList).map(parseRedisUrl) : [defaultUrl(env)];
 
   const addresses = urls.map(({address}) => address);
   const repeated = addresses.find((address, index) => addresses.indexOf(address) < index);
@@ -44,19 +47,34 @@ export function nodesOf(
 export const urlsInEnvironment = (env: Environment): string | undefined =>
   VARIABLES.map((name) => env[name] ?? '').find((value) => unwrapped(value) !== '');
 
+/** Returns the default, with a warning if a blank variable shows that another Redis was meant. */
+function defaultUrl(env: Environment): RedisUrl {
+  const warnings = VARIABLES.filter((name) => env[name] !== undefined).map(
+    (name) => `${name.trim()} is set but blank, so the default ${DEFAULT_URL} is used`,
+  );
+  return {...parseRedisUrl(DEFAULT_URL), warnings};
+}
+
 function splitList(list: string): readonly string[] {
   return unwrapped(list)
     .trim()
     .split(BEFORE_SCHEME)
     .flatMap((urls) => urls.split(BEFORE_SOCKET))
-    .flatMap((urls) => (isOnlyHosts(urls) ? splitHosts(urls) : urls));
+    .flatMap((urls) => (isOnlyHosts(urls) ? splitHosts(urls) : urls))
+    .map(withoutFinalSeparator);
 }
 
-const isOnlyHosts = (text: string): boolean => /^[\w.:,;\s-]+$/.test(text);
+/** Removes the comma of `host:6379,`. In a parameter or a path, a comma may belong to the value. */
+function withoutFinalSeparator(url: string): string {
+  const [, server] = SERVER_AND_SEPARATOR.exec(url) ?? [];
+  return server ?? url;
+}
+
+const isOnlyHosts = (text: string): boolean => /^[\w.:,;\s[\]-]+$/.test(text);
 
 /** Splits `a:1, b:2`. A port must precede the separator, so that a pasted command stays whole. */
 const splitHosts = (hosts: string): readonly string[] =>
-  hosts.split(new RegExp(String.raw`(?<=:\d+)${SEPARATOR}`));
+  hosts.split(new RegExp(String.raw`(?<=:\d+)${SEPARATOR}(?=[\w[])`));
 
 /** Combines the URLs of some servers of one Cluster. The first has the user and the password. */
 function clusterOf(urls: readonly RedisUrl[]): RedisUrl {

@@ -93,7 +93,11 @@ export function parseRedisUrl(url: string): RedisUrl {
   const {scheme, kind, rest} = splitScheme(unwrapped(url).replaceAll(/[\t\r\n]/g, ''));
   const {userInfo, place, query} = splitParts(rest);
   const groups = PLACES[kind].exec(place)?.groups;
-  if (groups === undefined) throw malformed(/\s/.test(place) ? 'with a space' : 'in another form');
+  if (groups === undefined) {
+    // The URL of Sentinels may have several hosts, so those are not what is wrong with it.
+    const problem = kind === 'server' || /\s/.test(place) ? problemOf(place) : undefined;
+    throw malformed(problem ?? 'in another form');
+  }
 
   const {hosts: hostList, master, path} = groups;
   const defaultPort = kind === 'sentinel' ? SENTINEL_PORT : SERVER_PORT;
@@ -126,8 +130,19 @@ function splitScheme(url: string): {scheme: string; kind: Kind; rest: string} {
   if (kind !== undefined) return {scheme, kind, rest: url.slice(start.length)};
 
   if (WITHOUT_SCHEME.test(url)) return {scheme: 'redis', kind: 'server', rest: url};
-  if (/\s/.test(url)) throw malformed('with a space');
-  throw malformed(/^(?:redis|valkey|unix)\b/i.test(url) ? 'in another form' : 'of something else');
+  const hasKnownScheme = /^(?:redis|valkey|unix)\b/i.test(url);
+  throw malformed(problemOf(url) ?? (hasKnownScheme ? 'in another form' : 'of something else'));
+}
+
+/** Recognises a usual mistake in a text that is no valid URL, and says what to write instead. */
+function problemOf(text: string): string | undefined {
+  if (/,\s*(?:password|ssl|abortConnect)=/i.test(text)) {
+    return 'in the form of Azure and .NET. Write rediss://:<password>@host:port instead, or redis:// if it does not have ssl=True';
+  }
+  if (/[,;]\s*["']?[\w[]/.test(text)) {
+    return 'with several servers. Give each server a whole URL, as in redis://a:6379/2,redis://b:6379/2, and add --cluster if they are a Cluster';
+  }
+  return /\s/.test(text) ? 'with a space' : undefined;
 }
 
 /**
