@@ -1,11 +1,25 @@
-import {abortable} from 'abort-controller-x';
+// Connects to a majority of the nodes, or says why that is not possible.
+//
+// The first attempt uses the usual handshake of the client package. twemproxy closes the connection
+// at that handshake, but so does a forwarded port whose server is still starting. The two cannot be
+// told apart, so the attempts alternate for as long as the connections are closed:
+//
+//   usual handshake ── closed ──▶ minimal handshake ── closed ──▶ usual handshake ── …
+
+import {abortable, delay} from 'abort-controller-x';
 
 import {within} from '../../redis/within.js';
 import {CliError, EXIT} from '../exit.js';
-import type {Connection} from './connection.js';
+import {CLOSED, isOneServer, type Connection, type CreateConnection} from './connection.js';
+import {hintFor, UNKNOWN_AUTHORITY} from './hints.js';
 import type {RedisUrl} from './url.js';
 
 const CONNECT_WITHIN_MS = 5000;
+
+const PAUSE_BETWEEN_ATTEMPTS_MS = 100;
+
+/** How a server that needs no password refuses a password in the minimal handshake only. */
+const NEEDLESS_PASSWORD = /without any password/;
 
 /** Errors that retrying cannot fix: a wrong user, password or database. */
 const PERMANENT =
@@ -14,46 +28,97 @@ const PERMANENT =
 /** Errors which mean that the database or the Sentinel master in the URL does not exist. */
 const WRONG_URL = /\bERR .*\b(?:DB index|SELECT)\b|\bNo such master\b/;
 
+/** What one attempt has found out. A node is named by its index. */
+interface Outcome {
+  readonly connected: ReadonlySet<number>;
+  /** The message of the latest error of each node that has had an error. */
+  readonly errors: ReadonlyMap<number, string>;
+  /** Whether so many nodes have closed the connection that a majority is impossible. */
+  readonly isClosed: boolean;
+}
+
 /**
- * Resolves when a majority of the nodes is connected. Without this wait, the first request would
- * have to connect too, and the locker's timeout for a request is too short for that.
+ * Resolves to a connection for each URL when a majority of them is connected. Without this wait,
+ * the first request would have to connect too, and the locker's timeout for a request is too short
+ * for that. The caller must close the connections.
  *
  * @param ended cancels the wait when it aborts.
- * @throws {CliError} if no majority is connected within 5 s, or as soon as so many nodes have
- * refused the user, the password or the database that a majority is impossible.
+ * @throws {CliError} if no majority is connected within 5 s, or as soon as a majority is impossible
+ * because of a wrong user, password or database, or a certificate that is not trusted.
  */
 export async function connect(
-  connections: readonly Connection[],
+  create: CreateConnection,
   urls: readonly RedisUrl[],
   ended: AbortSignal = new AbortController().signal,
-): Promise<void> {
+): Promise<readonly Connection[]> {
+  const deadline = performance.now() + CONNECT_WITHIN_MS;
+  let errors: ReadonlyMap<number, string> = new Map();
+  for (let attempt = 1; ; attempt += 1) {
+    const handshake = attempt % 2 === 1 ? 'usual' : 'minimal';
+    const connections = urls.map((url) => create(url, isOneServer(url) ? handshake : 'usual'));
+    const outcome = await waitForMajority(connections, urls, deadline, ended);
+    if (!ended.aborted && outcome.connected.size > urls.length / 2) return connections;
+
+    for (const connection of connections) connection.close();
+    ended.throwIfAborted();
+
+    // Earlier errors are kept, because the deadline may cut off an attempt before its first error.
+    errors = new Map([...errors, ...outcome.errors]);
+    const needsUsualHandshake =
+      handshake === 'minimal' &&
+      [...outcome.errors.values()].some((why) => NEEDLESS_PASSWORD.test(why));
+    const mayRetry = (outcome.isClosed || needsUsualHandshake) && performance.now() < deadline;
+    if (!mayRetry) throw cannotConnect(urls, {...outcome, errors});
+    await delay(ended, PAUSE_BETWEEN_ATTEMPTS_MS).catch(() => ended.throwIfAborted());
+  }
+}
+
+/** Waits until a majority is connected or impossible, or the time is up. Never rejects. */
+async function waitForMajority(
+  connections: readonly Connection[],
+  urls: readonly RedisUrl[],
+  deadline: number,
+  ended: AbortSignal,
+): Promise<Outcome> {
   const half = connections.length / 2;
   const connected = new Set<number>();
   const refused = new Set<number>();
-  const errors: string[] = [];
+  const closed = new Set<number>();
+  const errors = new Map<number, string>();
   const voted = new Promise<void>((resolve) => {
     for (const [index, connection] of connections.entries()) {
+      const url = urls[index];
       const onError = (error: Error): void => {
+        // A server may close the connection after a refusal, which would hide the reason.
+        if (refused.has(index)) return;
         const message = messageOf(error);
-        errors[index] = message;
-        if (PERMANENT.test(message) && refused.add(index).size >= half) resolve();
+        errors.set(index, message);
+        if (PERMANENT.test(message) || UNKNOWN_AUTHORITY.test(message)) refused.add(index);
+        else if (CLOSED.test(message) && url !== undefined && isOneServer(url)) closed.add(index);
+        if (refused.size >= half || closed.size >= half) resolve();
       };
       const onReady = (): void => {
+        closed.delete(index);
         if (!refused.has(index) && connected.add(index).size > half) resolve();
       };
       connection.connect(onError).then(onReady, onError);
     }
   });
-  await within(CONNECT_WITHIN_MS, abortable(ended, voted)).catch(() => undefined);
-  ended.throwIfAborted();
-  if (connected.size > half) return;
-  const details = urls.flatMap(({address}, index) => {
-    const why = errors[index] ?? `not ready within ${CONNECT_WITHIN_MS} ms`;
-    return connected.has(index) ? [] : `\n  ${address}: ${why}`;
+  const leftMs = Math.max(deadline - performance.now(), 1);
+  await within(leftMs, abortable(ended, voted)).catch(() => undefined);
+  return {connected, errors, isClosed: closed.size >= half && refused.size < half};
+}
+
+function cannotConnect(urls: readonly RedisUrl[], {connected, errors}: Outcome): CliError {
+  const failures = urls.flatMap((url, index) => {
+    const why = errors.get(index) ?? `not ready within ${CONNECT_WITHIN_MS} ms`;
+    return connected.has(index) ? [] : {url, why};
   });
-  throw new CliError(
-    details.some((text) => WRONG_URL.test(text)) ? EXIT.usage : EXIT.unavailable,
-    `Cannot connect to Redis:${details.join('')}`,
+  const details = failures.map(({url, why}) => `  ${url.address}: ${why}`);
+  const hints = new Set(failures.flatMap(({url, why}) => hintFor(url, why) ?? []));
+  return new CliError(
+    failures.some(({why}) => WRONG_URL.test(why)) ? EXIT.usage : EXIT.unavailable,
+    ['Cannot connect to Redis:', ...details, ...hints].join('\n'),
   );
 }
 

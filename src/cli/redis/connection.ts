@@ -14,8 +14,25 @@ export interface Connection {
   close(): void;
 }
 
+/**
+ * What a client sends when it connects. The usual handshake has `HELLO`, `INFO` or `CLIENT`, at
+ * which twemproxy closes the connection. The minimal one has only `AUTH`, `SELECT` and `PING`.
+ */
+export type Handshake = 'usual' | 'minimal';
+
 /** Creates a client without connecting it. */
-export type CreateConnection = (url: RedisUrl) => Connection;
+export type CreateConnection = (url: RedisUrl, handshake: Handshake) => Connection;
+
+/** Whether a URL names one server or proxy, and not a Cluster or Sentinels. */
+export const isOneServer = ({isCluster, master}: RedisUrl): boolean =>
+  !isCluster && master === undefined;
+
+/** How the clients report that the server has closed the connection. */
+export const CLOSED: RegExp = /ECONNRESET|EPIPE|Socket closed unexpectedly|Connection is closed/;
+
+/** Whether a PING has failed only because the user may not send it, which does not affect locks. */
+export const isPingForbidden = ({message}: Error): boolean =>
+  /^NOPERM|^ERR unknown command/.test(message);
 
 /**
  * How long a server may be silent before the client gives up on it and connects again. A machine

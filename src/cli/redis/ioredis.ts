@@ -1,9 +1,15 @@
 import type {IoredisClient} from '../../index.js';
-import {reconnectDelayMs, SILENCE_MS, type CreateConnection} from './connection.js';
+import {
+  isPingForbidden,
+  reconnectDelayMs,
+  SILENCE_MS,
+  type CreateConnection,
+} from './connection.js';
 
 type Client = IoredisClient & {
   connect(): Promise<unknown>;
   mget(keys: string[]): Promise<readonly unknown[]>;
+  ping(): Promise<unknown>;
   disconnect(reconnect?: boolean): void;
   on(event: string, listener: (error: CommandError) => void): unknown;
 };
@@ -26,12 +32,17 @@ const OPTIONS = {
   retryStrategy: reconnectDelayMs,
 };
 
+const MINIMAL_HANDSHAKE = {protocol: 2, enableReadyCheck: false, disableClientInfo: true};
+
 /** Errors that ioredis emits after the real cause, and that would replace it in our message. */
 const SECONDARY = /^(?:All sentinels are unreachable|Reached the max retries)/;
 
 export const createIoredis =
   ({default: {default: Redis}, Cluster}: Package): CreateConnection =>
-  ({hosts, path, master, isCluster, isTls, family, username, password, db, keyPrefix}) => {
+  (
+    {hosts, path, master, isCluster, isTls, family, username, password, db, keyPrefix},
+    handshake,
+  ) => {
     // Without the second option, ioredis ignores `tls` for a master that Sentinels have named.
     const tls = isTls && {tls: {}, enableTLSForSentinelMode: true};
     const options = {...OPTIONS, ...tls, family, username, password, db, keyPrefix};
@@ -46,19 +57,42 @@ export const createIoredis =
         })
       : new Redis({
           ...options,
+          ...(handshake === 'minimal' && MINIMAL_HANDSHAKE),
           ...(master === undefined ? oneServer : {sentinels: [...hosts], name: master}),
         });
     return {
       client,
       connect: (onError) =>
         new Promise((resolve) => {
+          // ioredis emits no error if the server closes the connection in an orderly way.
+          let isCloseUnexplained = false;
+          client.on('connect', () => (isCloseUnexplained = true));
+          client.on('close', () => {
+            if (isCloseUnexplained) onError(new Error('Connection is closed'));
+          });
+
           client.on('sentinelError', onError);
+          const report = (error: Error): void => {
+            if (SECONDARY.test(error.message)) return;
+            isCloseUnexplained = false;
+            onError(error);
+          };
           client.on('error', (error: CommandError) => {
-            if (!SECONDARY.test(error.message)) onError(error);
+            report(error);
             // After a failed SELECT, ioredis would go on and take the lock in database 0.
             if (error.command?.name === 'select') client.disconnect(true);
           });
-          client.on('ready', resolve);
+
+          // After a minimal handshake, ioredis may be "ready" without any reply from the server.
+          const ping = (): void => {
+            client.ping().then(resolve, (error: Error) => {
+              if (isPingForbidden(error)) return resolve(undefined);
+              report(error);
+              if (error.message.startsWith('LOADING')) client.disconnect(true);
+            });
+          };
+          client.on('ready', handshake === 'minimal' ? ping : resolve);
+
           // The rejection can be ignored, because ioredis retries and also emits each error.
           client.connect().catch(() => {});
         }),

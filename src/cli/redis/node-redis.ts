@@ -2,17 +2,31 @@ import pRetry from 'p-retry';
 import type * as redis from 'redis';
 
 import {usageError} from '../exit.js';
-import {reconnectDelayMs, SILENCE_MS, type CreateConnection} from './connection.js';
+import {
+  isPingForbidden,
+  reconnectDelayMs,
+  SILENCE_MS,
+  type CreateConnection,
+} from './connection.js';
 
 /** The versions of the package `redis` that ignore the option `keyPrefix`. */
 const WITHOUT_KEY_PREFIX = /^(?:5|6\.0)\./;
+
+/** Version 5 uses RESP2 by default, and would send `HELLO` if the option `RESP` were set at all. */
+const minimalHandshake = (version: string): object => ({
+  disableClientInfo: true,
+  ...(!version.startsWith('5.') && {RESP: 2}),
+});
 
 export const createNodeRedis =
   (
     {createClient, createCluster, createSentinel}: typeof redis,
     version: string,
   ): CreateConnection =>
-  ({hosts, path, master, isCluster, isTls, family, username, password, db, keyPrefix}) => {
+  (
+    {hosts, path, master, isCluster, isTls, family, username, password, db, keyPrefix},
+    handshake,
+  ) => {
     if (keyPrefix !== '' && WITHOUT_KEY_PREFIX.test(version)) {
       throw usageError(
         `Cannot use the keyPrefix of the URL with redis ${version}, which has no such option. Install ioredis, or redis 6.1 or later`,
@@ -52,6 +66,7 @@ export const createNodeRedis =
       }
       return createClient({
         ...options,
+        ...(handshake === 'minimal' && minimalHandshake(version)),
         ...prefix,
         socket: path === undefined ? {...socket, ...hosts[0]} : {path, tls: false},
       });
@@ -64,7 +79,9 @@ export const createNodeRedis =
         client.on('error', onError);
         const attempt = async (): Promise<void> => {
           if (!client.isOpen) await client.connect();
-          if ('ping' in client) await client.ping().catch(rethrowIfLoading);
+          // After a minimal handshake, the PING may be the first command that the server gets.
+          const onPingError = handshake === 'minimal' ? rethrowUnlessForbidden : rethrowIfLoading;
+          if ('ping' in client) await client.ping().catch(onPingError);
         };
         return pRetry(attempt, {
           retries: Infinity,
@@ -81,6 +98,10 @@ export const createNodeRedis =
       },
     };
   };
+
+function rethrowUnlessForbidden(error: Error): void {
+  if (!isPingForbidden(error)) throw error;
+}
 
 /**
  * Throws if a PING has failed because the server is still loading its data, so that the caller

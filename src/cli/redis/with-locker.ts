@@ -3,6 +3,7 @@ import {numberOf, type ConnectionValues} from '../arguments.js';
 import type {Context} from '../command.js';
 import {createReporter} from '../reporter.js';
 import {connect} from './connect.js';
+import type {Connection} from './connection.js';
 import {loadClient} from './load-client.js';
 import {nodesOf} from './nodes.js';
 import {storedNames, type FindStored} from './stored-names.js';
@@ -29,15 +30,16 @@ export async function withLocker(
   const urls = nodesOf(values, context.env);
   for (const warning of new Set(urls.flatMap(({warnings}) => warnings))) report.info(warning);
 
-  const connections = urls.map(await loadClient());
+  const createConnection = await loadClient();
   const onWarning = ({message, code}: Error & {readonly code?: string}): void => {
     // A wrong name means that the lock excludes nobody, which even `--quiet` must not hide.
     if (code === 'HOLDFAST_NAME') report.error(message);
     else report.info(message);
   };
   process.on('warning', onWarning);
+  let connections: readonly Connection[] = [];
   try {
-    await connect(connections, urls, ended);
+    connections = await connect(createConnection, urls, ended);
     const locker = new Locker(
       connections.map(({client}) => client),
       options,

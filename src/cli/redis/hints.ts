@@ -1,0 +1,51 @@
+// Advice for errors of a connection whose own message does not say what to change.
+
+import {CLOSED, isOneServer} from './connection.js';
+import type {RedisUrl} from './url.js';
+
+/** How Node.js refuses a certificate that no authority known to it has signed. */
+export const UNKNOWN_AUTHORITY: RegExp =
+  /self.signed certificate|unable to (?:verify the first|get (?:local )?issuer) certificate/;
+
+interface Hint {
+  readonly error: RegExp;
+  readonly appliesTo: (url: RedisUrl) => boolean;
+  readonly advice: string;
+}
+
+/** The first hint that fits is shown. */
+const HINTS: readonly Hint[] = [
+  {
+    error: UNKNOWN_AUTHORITY,
+    appliesTo: ({isTls}) => isTls,
+    advice:
+      'To trust your own certificate authority, set NODE_EXTRA_CA_CERTS to the path of its certificate.',
+  },
+  {
+    // A Redis without TLS usually does not reply to a TLS handshake at all.
+    error: /ETIMEDOUT|timeout|not ready within|wrong version number|before secure TLS/i,
+    appliesTo: ({isTls}) => isTls,
+    advice: 'The URL asks for TLS. If this port has no TLS, use redis:// without ?tls or ?ssl.',
+  },
+  {
+    error: CLOSED,
+    appliesTo: (url) => isOneServer(url) && !url.isTls && (url.db > 0 || !!url.username),
+    advice:
+      'If this port expects TLS, use rediss://. If it is twemproxy, remove the user and the database from the URL.',
+  },
+  {
+    error: CLOSED,
+    appliesTo: ({isTls, path, master}) => !isTls && path === undefined && master === undefined,
+    advice: 'If this port expects TLS, use rediss://.',
+  },
+  {
+    error: /\bNOAUTH\b/,
+    appliesTo: ({master}) => master !== undefined,
+    advice:
+      'The password in the URL is sent only to the master. The Sentinels must accept connections without a password.',
+  },
+];
+
+/** Returns what the user could change after this error of a connection, if anything is known. */
+export const hintFor = (url: RedisUrl, message: string): string | undefined =>
+  HINTS.find(({error, appliesTo}) => error.test(message) && appliesTo(url))?.advice;

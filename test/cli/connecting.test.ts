@@ -1,0 +1,120 @@
+import {expect} from 'chai';
+import {execFile} from 'node:child_process';
+import {mkdtemp, rename, rm} from 'node:fs/promises';
+import {tmpdir} from 'node:os';
+import {join} from 'node:path';
+import {promisify} from 'node:util';
+
+import {newName} from '../support/names.js';
+import {freePort} from '../support/servers/free-port.js';
+import {ownServersOnly} from '../support/servers/own-servers-only.js';
+import type {RedisServer} from '../support/servers/redis-server.js';
+import {startRedisNodes} from '../support/servers/start-redis-nodes.js';
+import {startRedis} from '../support/servers/start-redis.js';
+import {startTwemproxy, type Twemproxy} from '../support/servers/start-twemproxy.js';
+import {copyBeside, holdfast, type Copy} from './support/holdfast.js';
+
+const PACKAGES = ['ioredis', 'redis', 'redis5', 'iovalkey'];
+
+describe(`the command line with each of ${PACKAGES.join(', ')}`, function () {
+  // The first test may have to download twemproxy.
+  this.timeout(120_000);
+
+  let copies: readonly Copy[] = [];
+
+  before(ownServersOnly);
+
+  before(async () => {
+    copies = await Promise.all(PACKAGES.map((name) => copyBeside(name)));
+    const modules = join(copies[PACKAGES.indexOf('redis5')]?.folder ?? '', 'node_modules');
+    await rename(join(modules, 'redis5'), join(modules, 'redis'));
+  });
+
+  after(() => Promise.all(copies.map((copy) => copy[Symbol.asyncDispose]())));
+
+  async function expectAdvice(url: string, advice: string): Promise<void> {
+    const all = copies.map(({folder}) => holdfast([url], ['who', 'x'], {}, folder));
+    for (const one of all) {
+      expect(await one.ended, one.stderr).to.equal(69);
+      expect(one.stderr).to.contain(advice).and.not.contain('secret');
+    }
+  }
+
+  describe('behind twemproxy', () => {
+    let servers: readonly RedisServer[] = [];
+    let proxy: Twemproxy;
+    let url: string;
+
+    before(async () => {
+      servers = await startRedisNodes(2);
+      proxy = await startTwemproxy(servers, {hasHashTags: true});
+      url = `redis://${proxy.host}:${proxy.port}`;
+    });
+
+    after(async () => {
+      await proxy?.[Symbol.asyncDispose]();
+      await Promise.all(servers.map((server) => server.stop()));
+    });
+
+    for (const [index, client] of PACKAGES.entries()) {
+      const expectEnd = async (args: string[], code: number, text: string): Promise<void> => {
+        const one = holdfast([url], args, {}, copies[index]?.folder);
+        expect(await one.ended, one.stderr).to.equal(code);
+        expect(one.stdout + one.stderr).to.contain(text);
+      };
+
+      it(`runs, shows and releases a lock, and says why it cannot list locks (${client})`, async () => {
+        const name = newName();
+
+        await expectEnd(['run', name, '--hold-at-least', '5m', '--', 'echo', 'ran'], 0, 'ran');
+        await expectEnd(['run', name, '--wait', '300ms', '--', 'true'], 75, 'Somebody else holds');
+        await expectEnd(['who', name], 0, 'is held');
+        await expectEnd(['release', name, '--force'], 0, 'Took');
+        await expectEnd(['limit', name], 1, 'No calls are counted');
+        await expectEnd(['list'], 69, 'twemproxy');
+      });
+    }
+  });
+
+  describe('says what to change', () => {
+    let folder: string;
+    let server: RedisServer;
+    let tlsPort: number;
+
+    before(async () => {
+      folder = await mkdtemp(join(tmpdir(), 'holdfast-tls-'));
+      const [key, cert] = [join(folder, 'key.pem'), join(folder, 'cert.pem')];
+      const request = 'req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=redis'.split(' ');
+      await promisify(execFile)('openssl', [...request, '-keyout', key, '-out', cert]);
+      tlsPort = await freePort();
+      const files = ['--tls-cert-file', cert, '--tls-key-file', key];
+      server = await startRedis({
+        args: ['--tls-port', `${tlsPort}`, '--tls-auth-clients', 'no', ...files],
+      });
+    });
+
+    after(async () => {
+      await server?.stop();
+      await rm(folder, {recursive: true, force: true});
+    });
+
+    it('if the authority of the certificate is unknown', () =>
+      expectAdvice(`rediss://:secret@127.0.0.1:${tlsPort}`, 'NODE_EXTRA_CA_CERTS'));
+
+    it('if only one of the URL and the port has TLS', () =>
+      Promise.all([
+        expectAdvice(`redis://:secret@127.0.0.1:${tlsPort}`, 'use rediss://'),
+        expectAdvice(`rediss://:secret@127.0.0.1:${server.port}`, 'use redis://'),
+      ]));
+
+    it('if the Sentinels require a password', async () => {
+      const config = `requirepass secret\nsentinel monitor main ${server.host} ${server.port} 1\n`;
+      await using sentinel = await startRedis({args: ['--sentinel'], config});
+
+      await expectAdvice(
+        `redis+sentinel://:secret@${sentinel.host}:${sentinel.port}/main`,
+        'Sentinels must accept connections without a password',
+      );
+    });
+  });
+});
