@@ -1,6 +1,7 @@
 import type {AdaptedClient} from './client.js';
 import type {MonotonicClock} from './node-health.js';
 import {ReplyTimes} from './reply-times.js';
+import type {Script} from './script.js';
 import {Throttle, type ThrottledNode} from './throttle.js';
 
 /** A master that has not replied for this long may be forgotten. */
@@ -10,6 +11,8 @@ const FORGET_MS = 60_000;
 export interface Server {
   readonly times: ReplyTimes;
   readonly throttle: Throttle;
+  /** For each script that the server did not know, when its text was last sent. */
+  readonly textSentAt: WeakMap<Script, number>;
 }
 
 /**
@@ -56,6 +59,10 @@ export class Servers {
 
   #newServer(): Server {
     const times = new ReplyTimes();
-    return {times, throttle: new Throttle(this.#node, times, this.#clock)};
+    return {
+      times,
+      throttle: new Throttle(this.#node, times, this.#clock),
+      textSentAt: new WeakMap(),
+    };
   }
 }

@@ -34,6 +34,7 @@ export function runOn(
  * Like `runOn`, for the first request of a caller. While the server is overloaded, the script waits
  * for its turn with the attempts for locks, and is not sent if its reply would come too late.
  *
+ * @param size as how many locks the script counts in the throttle's window.
  * @throws {NodeError}
  */
 export function attemptOn(
@@ -42,8 +43,8 @@ export function attemptOn(
   keys: readonly string[],
   args: readonly string[],
   timeoutMs: number,
+  size: number = keys.length,
 ): Promise<readonly unknown[]> {
-  const size = keys.length;
   const server = node.serverOf(keys[0] ?? '');
   const send = (leftMs: number): Promise<readonly unknown[]> => {
     const options = {script, keys, args, timeoutMs: leftMs, isReplicated: false, attempts: size};

@@ -100,6 +100,45 @@ describe('a Redis that gets more requests than it can take', () => {
     expect(server.requests).to.be.at.most(2.1 * servedAt.length);
   });
 
+  it('completes the calls of `once` that it begins, and blames no holder for the others', async () => {
+    const server = newServer(10);
+    const locker = await newLocker([server.connect()], {timeoutMs: 1000});
+    const calls: Promise<unknown>[] = [];
+
+    for (let index = 0; index < 1000; index += 1) {
+      calls.push(locker.once(`report:${index}`, () => 'done').catch((error: unknown) => error));
+      await clock.advance(5);
+    }
+    const outcomes = await clock.until(Promise.all(calls));
+
+    // A call has an acquisition, a release and three other requests, so 33 fit into a second.
+    const served = outcomes.slice(400).filter((outcome) => outcome === 'done');
+    expect(served.length / 3).to.be.at.least(0.7 * 33);
+    for (const error of outcomes.filter((outcome) => outcome !== 'done')) {
+      expect(error).to.be.an.instanceOf(QuorumError);
+    }
+  });
+
+  it('gets the text of a script once, however many requests find that it is missing', async () => {
+    const server = newServer();
+    let texts = 0;
+    const client: RedisClient = {
+      send(command, args) {
+        if (command === 'EVAL') texts += 1;
+        return server.send(command, args, 50);
+      },
+    };
+    const locker = await newLocker([client]);
+    await clock.until(server.send('SCRIPT', ['FLUSH']));
+    texts = 0;
+
+    const {errors} = await clock.until(load(locker, {seconds: 1}));
+
+    expect(errors).to.deep.equal([]);
+    // One script acquires, and one releases.
+    expect(texts).to.equal(2);
+  });
+
   it('keeps a lock with a short TTL that is held meanwhile', async () => {
     const locker = await newLocker([newServer().connect()]);
     const lock = await clock.until(locker.acquire('held', {ttlMs: 1500}));
