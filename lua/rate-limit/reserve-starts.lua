@@ -2,10 +2,10 @@
 -- src/rate-limit/start-queue.ts shows the whole exchange with an example.
 --
 -- A start time within `aheadMs` is final: the process starts the call then without asking again.
--- The first call that has to wait longer gets only a reservation, which is a provisional start
--- time. A process has at most one reservation, so the calls after that call get no start time yet.
--- The reservation keeps the "turn" of the process, which is its position among the waiting
--- processes.
+-- The earliest call that has to wait longer than `aheadMs` gets only a reservation, which is a
+-- provisional start time. A process has at most one reservation, so the calls after that call get
+-- no start time yet. The reservation keeps the "turn" of the process, which is its position among
+-- the waiting processes.
 --
 -- Read this script from its end. `serveInFull` is the general case: it takes back unused start
 -- times, gives the first call the turn that the process has reserved, and calls `giveStartTimes`.
@@ -21,8 +21,8 @@
 -- KEYS[1]  the hash of include/rate-limit/stored-rate.lua
 -- ARGV[1..n]  the values that `parseRequest` reads into `request`, and then two lists:
 --          1. A count, and that many unused start times that the process gives back. Each has its
---             generation, its latest start, its cost, and the number of the first request that
---             tried to give it back. That number prevents the cost from being refunded twice
+--             generation, its latest start, its cost, and the sequence number of the request that
+--             first gave it back, by which the script knows a repetition and refunds only once
 --          2. The calls that want a start time. Each has its cost and its maximum wait
 -- Returns  {now, epoch, generation, windowMs, remaining, resetAfterMs, toleranceMs,
 --          firstToleranceMs, waitMs…}. `remaining` is what was left before these calls. There is

@@ -17,7 +17,7 @@
 -- KEYS[1]  the sorted set
 -- ARGV[1]  the window in milliseconds, at least 1
 -- ARGV[2]  the limit: how many units a window can have
--- ARGV[3]  the cost: how many units to take, all or none. 0 takes none, and answers as if for 1
+-- ARGV[3]  the cost: how many units to take, all or none. 0 only asks whether 1 would be allowed
 -- Returns  {allowed, remaining, retryAfterMs, resetAfterMs}, where allowed is 1 or 0. A fifth value
 --          of 1 follows if the identifier already has MAX_WINDOWS other windows in use, so that
 --          the call was checked against the window with the closest length

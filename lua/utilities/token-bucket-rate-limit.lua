@@ -3,12 +3,12 @@
 -- The hash has the fields `tokens` and `last_refill`, the time of the server in milliseconds at
 -- which the bucket had these tokens. A missing bucket is full. One identifier can have a bucket for
 -- each refill rate: `refill` is the rate of the first bucket, and the fields of the others end in
--- `:<rate>`. Early versions stored no `refill`, so what they have taken is from the first bucket.
+-- `:<rate>`. Early versions stored no `refill`, and use only the first bucket.
 --
 -- KEYS[1]  the hash
 -- ARGV[1]  the capacity: how many tokens a full bucket has, at least 1
 -- ARGV[2]  the refill rate in tokens per second, a finite decimal number above 0
--- ARGV[3]  the cost: how many tokens to take, all or none. 0 takes none, and answers as if for 1
+-- ARGV[3]  the cost: how many tokens to take, all or none. 0 only asks whether 1 would be allowed
 -- Returns  {allowed, remaining, retryAfterMs, resetAfterMs}, where allowed is 1 or 0. A fifth value
 --          of 1 follows if the identifier already has MAX_BUCKETS other buckets in use, so that
 --          the call was checked against the bucket with the closest rate

@@ -62,7 +62,8 @@ export class PendingCall {
     const {quorum, caller, closing, resolve} = this.#options;
     this.#isSettled = true;
     // Removing the timer of the call would delay the new holder, so that is done later. But our
-    // listener on the application's signal is removed now, because the application could notice it.
+    // listener on the application's signal is removed now, because the application could see a
+    // leftover listener.
     const deadline = this.#deadline;
     if (caller.request.signal !== undefined) deadline?.close();
     else if (deadline !== undefined) afterInput(() => deadline.close());

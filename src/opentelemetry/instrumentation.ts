@@ -191,7 +191,7 @@ export class HoldfastInstrumentation {
   }
 
   /**
-   * Begins the series of losses and failures at 0 before the first call. That is only possible if
+   * Sets the counters of losses and failures to 0 before the first call. That is only possible if
    * the application has not set `metricAttributes`, because the mode of the lock is then the only
    * attribute of a lock, and its values are known.
    */

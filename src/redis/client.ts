@@ -107,9 +107,9 @@ export interface AdaptedClient extends RedisClient {
   findMasters?(): Promise<void>;
 
   /**
-   * Sends a script, in place of `send`. If `isReplicated` is true, each success in the script's
-   * reply is passed on only if enough replicas have confirmed the write. Otherwise that success is
-   * replaced with an `Unconfirmed`.
+   * Sends a script, in place of `send`. The script replies with one result for each lock. If
+   * `isReplicated` is true, a successful result is passed on only if enough replicas have confirmed
+   * the write. Otherwise that success is replaced with an `Unconfirmed`.
    */
   sendScript?(command: string, args: string[], isReplicated: boolean): Promise<unknown>;
 

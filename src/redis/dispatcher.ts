@@ -68,7 +68,9 @@ export class Dispatcher {
     if (rest !== undefined) node.send(rest, server);
   }
 
-  /** Makes the next `flush` send a request, even if the node is down or overloaded. */
+  /**
+   * Keeps a request for the next `flush`, which sends it even if the node is down or overloaded.
+   */
   add(request: LockRequest): void {
     if (this.#checkTogether(request)) this.#outbox.push(request);
   }

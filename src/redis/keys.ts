@@ -12,8 +12,9 @@ const HASH_TAG = /^[^{]*\{(?<tag>[^}]+)\}/;
 const hasTag = (key: string): boolean => key.includes('{') && HASH_TAG.test(key);
 
 /**
- * Whether a key has the form `{x}`, where `x` has no hash tag. The keys beside such a lock key need
- * a suffix, because the keys beside the lock key `x` also begin with `{x}`.
+ * Whether a key has the form `{x}`, where `x` has no hash tag. The helper keys of such a lock, such
+ * as its fencing counter, need a suffix. Otherwise they would be the same as the helper keys of the
+ * lock `x`, which also begin with `{x}`.
  */
 const isInBraces = (key: string): boolean =>
   key.startsWith('{') && key.endsWith('}') && !hasTag(key.slice(1, -1));

@@ -9,7 +9,7 @@
 //
 //   1. One script writes a marker.
 //   2. Scripts with 64 other first keys look for the marker. On one server, all of them find it.
-//   3. If some do not, the same is tried with first keys that have one hash tag.
+//   3. If some do not, the same is tried with first keys that share a hash tag.
 //
 // A single lock needs no probe: all its scripts begin with its lock key, so the keys beside the
 // lock stay with it even if the proxy ignores hash tags. A probe that fails proves nothing, and is
@@ -178,8 +178,9 @@ export class Placement {
       deleting.catch(() => {});
       return true;
     }
-    // Some reads have missed the marker. That proves several servers only if the marker still
-    // existed when it was deleted, because a restart, a fail-over or its TTL may have removed it.
+    // Some reads have missed the marker. That proves several servers only if the probe's last step,
+    // which deletes the marker, still finds it, because a restart, a fail-over or its TTL may have
+    // removed it.
     if (await deleting) return false;
     throw new NodeError(
       this.#node,

@@ -83,9 +83,10 @@ export class ReplicatedConnection {
     const reply = await this.#send(command, args);
     const replies: readonly unknown[] = Array.isArray(reply) ? reply : [reply];
     const isGranted = replies.some(isYes);
-    // A no has written nothing, so it normally needs no confirmation. But while replicas are
-    // missing, the lock might look held only because of another caller's attempt that no replica
-    // has confirmed. Replying "held" would then hide the real cause, which is the missing replicas.
+    // A script that has refused the lock has written nothing, so it normally needs no confirmation.
+    // But while replicas are missing, the lock might look held only because of another caller's
+    // attempt that no replica has confirmed. Replying "held" would then hide the real cause, which
+    // is the missing replicas.
     if (replies.length > 0 && !isGranted && this.#isConfirmed) return reply;
     const cause = await confirming;
     if (cause === undefined) return reply;

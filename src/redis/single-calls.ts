@@ -34,7 +34,7 @@ export function runOn(
  * Like `runOn`, for the first request of a caller. While the server is overloaded, the script waits
  * for its turn with the attempts for locks, and is not sent if its reply would come too late.
  *
- * @param size as how many locks the script counts in the throttle's window.
+ * @param size the weight of the script in the throttle, where a request for one lock weighs 1.
  * @throws {NodeError}
  */
 export function attemptOn(

@@ -24,9 +24,10 @@
 // that caller went first, every reply that is a little slower than the last would come too late. An
 // attempt that is not sent stays here, in case the server gets faster, until its deadline.
 //
-// Several nodes each have a throttle, and must send the same attempts at about the same time, or
-// few attempts would get a quorum. So a node leads with an attempt only if enough other nodes have
-// room to follow, and those nodes then send that attempt before any other.
+// With several nodes, the process has a throttle for each. These throttles must send the same
+// attempts at about the same time, or few attempts would get a quorum. So a throttle is the first
+// to send an attempt only if enough other throttles have room to follow. Those throttles then send
+// that attempt before any other.
 
 import {EarliestTimer} from '../common/earliest-timer.js';
 import {afterInput, afterTurn} from '../common/runtime.js';
@@ -46,12 +47,14 @@ const MIN_GROUP = 1 / 4;
 
 const TICK_MS = 40;
 
-/** An attempt is sent only if its caller can wait this many times as long as the latest reply. */
+/**
+ * An attempt is sent only if its caller can wait this many times as long as the latest reply took.
+ */
 const MIN_TIME_FACTOR = 1.5;
 
 /**
- * With this many times the latest reply, a caller has enough time for a slower reply, or for the
- * second round trip in which several nodes agree on a fencing token.
+ * A caller that can wait this many times as long as the latest reply took has enough time for a
+ * slower reply, or for the second round trip in which several nodes agree on a fencing token.
  */
 const ENOUGH_TIME_FACTOR = 3;
 
@@ -65,7 +68,7 @@ export interface HeldAttempt {
   readonly size: number;
   /** Whether the attempt has been sent or refused, or is not wanted any more. */
   isOver(): boolean;
-  /** Whether enough other nodes could send the attempt now, so that it would get a quorum. */
+  /** Whether the throttles of enough nodes for a quorum could send the attempt now. */
   couldGetQuorum(): boolean;
   send(now: number): void;
   delayed(): void;
@@ -92,7 +95,7 @@ export class Throttle {
   readonly #held: HeldAttempt[] = [];
   /** The attempts that have not been reported as delayed, in order of arrival. */
   readonly #unreported: HeldAttempt[] = [];
-  /** The held attempts that another node has sent already, sorted by deadline. */
+  /** The held attempts that another node's throttle has sent already, sorted by deadline. */
   readonly #preferred: HeldAttempt[] = [];
   #window = INITIAL_WINDOW;
   #inFlight = 0;
@@ -120,14 +123,16 @@ export class Throttle {
     return this.#inFlight === 0 && !this.isHolding;
   }
 
-  /** Whether this node has room for one more attempt with which another node leads. */
+  /**
+   * Whether this throttle has room for one more attempt that another node's throttle sends first.
+   */
   get couldFollow(): boolean {
     return this.#room() > this.#preferred.length;
   }
 
   /**
-   * Whether the reply to attempts of this size, if they are sent now, shows how far away the server
-   * is. The reply to more attempts also includes the time that the server needs for them.
+   * Whether the reply to attempts of this size, if they are sent now, measures the latency of the
+   * network. A larger batch would also measure the work of the server.
    */
   wouldMeasureRoundTrip(size: number): boolean {
     return this.#inFlight === 0 && size <= MIN_WINDOW;
@@ -145,7 +150,7 @@ export class Throttle {
     this.#keepTicking();
   }
 
-  /** Lets a held attempt go before the others, because another node has sent it. */
+  /** Lets a held attempt go before the others, because another node's throttle has sent it. */
   prefer(attempt: HeldAttempt): void {
     this.#preferred.splice(firstAfter(this.#preferred, attempt.deadline), 0, attempt);
     this.#sendSoon();

@@ -18,7 +18,9 @@ const CONNECT_WITHIN_MS = 5000;
 
 const PAUSE_BETWEEN_ATTEMPTS_MS = 100;
 
-/** How a server that needs no password refuses a password in the minimal handshake only. */
+/**
+ * The error for a password that the server does not need. The usual handshake does not cause it.
+ */
 const NEEDLESS_PASSWORD = /without any password/;
 
 /** Errors that retrying cannot fix: a wrong user, password or database. */
@@ -89,7 +91,8 @@ async function waitForMajority(
     for (const [index, connection] of connections.entries()) {
       const url = urls[index];
       const onError = (error: Error): void => {
-        // A server may close the connection after a refusal, which would hide the reason.
+        // A server may close the connection after a refusal, and that error must not hide the
+        // refusal.
         if (refused.has(index)) return;
         const message = messageOf(error);
         errors.set(index, message);

@@ -30,7 +30,10 @@ export const isOneServer = ({isCluster, master}: RedisUrl): boolean =>
 /** How the clients report that the server has closed the connection. */
 export const CLOSED: RegExp = /ECONNRESET|EPIPE|Socket closed unexpectedly|Connection is closed/;
 
-/** Whether a PING has failed only because the user may not send it, which does not affect locks. */
+/**
+ * Whether a PING has failed only because the Redis user is not allowed that command. Locks work
+ * without it.
+ */
 export const isPingForbidden = ({message}: Error): boolean =>
   /^NOPERM|^ERR unknown command/.test(message);
 

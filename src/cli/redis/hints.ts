@@ -1,4 +1,4 @@
-// Advice for errors of a connection whose own message does not say what to change.
+// Advice for connection errors, if the message of the error does not say what to change.
 
 import {CLOSED, isOneServer} from './connection.js';
 import type {RedisUrl} from './url.js';

@@ -12,7 +12,10 @@ import {
 /** The versions of the package `redis` that ignore the option `keyPrefix`. */
 const WITHOUT_KEY_PREFIX = /^(?:5|6\.0)\./;
 
-/** Version 5 uses RESP2 by default, and would send `HELLO` if the option `RESP` were set at all. */
+/**
+ * Version 5 of the package `redis` uses RESP2 by default, and would send `HELLO` if the option
+ * `RESP` were set at all.
+ */
 const minimalHandshake = (version: string): object => ({
   disableClientInfo: true,
   ...(!version.startsWith('5.') && {RESP: 2}),

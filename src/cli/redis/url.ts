@@ -94,7 +94,7 @@ export function parseRedisUrl(url: string): RedisUrl {
   const {userInfo, place, query} = splitParts(rest);
   const groups = PLACES[kind].exec(place)?.groups;
   if (groups === undefined) {
-    // The URL of Sentinels may have several hosts, so those are not what is wrong with it.
+    // A Sentinel URL is allowed to have several hosts, so the message must not blame them.
     const problem = kind === 'server' || /\s/.test(place) ? problemOf(place) : undefined;
     throw malformed(problem ?? 'in another form');
   }
