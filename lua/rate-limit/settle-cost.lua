@@ -17,7 +17,8 @@ if validMs <= 0 then return {rate.now} end
 local function bookExtraCost()
   -- The extra cost must not stop counting before the estimate, nor seem to precede a count of an
   -- API that the call came after. A latest start that is a window ahead stems from a wrong clock.
-  local at = math.max(rate.now, math.min(tonumber(latestStart), rate.now + rate.windowMs))
+  -- `now` is rounded down, so without the 1 the extra cost would count for less than a window.
+  local at = math.max(rate.now + 1, math.min(tonumber(latestStart), rate.now + rate.windowMs))
   -- Far above the limit, groups of the usual size would grow in number with every call.
   countCalls(rate, at, extraCost, usedOf(rate) > 2 * rate.limit)
   -- The reservations have assumed the estimate.

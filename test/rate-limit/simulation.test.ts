@@ -181,6 +181,11 @@ describe('a simulation of rate limits', function () {
     expect(await runAll(runSettling)).to.be.above(RUNS);
   });
 
+  it('counts an extra cost for a whole window that began within a millisecond', async () => {
+    // In this run, a call is ready to start in the last millisecond of such a window.
+    expect((await runSettling(1313)).faults).to.deep.equal([]);
+  });
+
   it('finds no window with more than the limit when a crowd of processes waits', async () => {
     expect(await runAll(runCrowd, Math.ceil(RUNS / 5))).to.be.above(RUNS);
   });
