@@ -106,8 +106,9 @@ export function clientChecks<Client extends SupportedClient>(
         while ((await one.inspect(name)).waiters === 0) await delay(5);
         const releasedAt = performance.now();
         await lock.release();
-        await (await waiting).release();
+        const next = await waiting;
         delays.push(performance.now() - releasedAt);
+        await next.release();
       }
       const shortest = Math.min(...delays);
       assert(shortest < MAX_HANDOVER_MS, `it took ${Math.round(shortest)} ms`);

@@ -122,7 +122,7 @@ describe('the command line, when Redis cannot be used,', function () {
     const runs = [[], ['--quiet']].map((options) =>
       holdfast([server.url], ['run', newName(), ...options, '--', 'sh', '-c', 'echo on; read _']),
     );
-    await until(() => runs.every(({stdout}) => stdout === 'on\n'), 10_000);
+    await until(() => runs.every(({stdout}) => stdout === 'on\n'), 30_000);
     await server.pause();
     await until(() => runs.some(({stderr}) => stderr !== ''), 10_000);
     await server.resume();

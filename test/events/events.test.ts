@@ -1,5 +1,5 @@
 import {expect} from 'chai';
-import {Locker, type LockEvents} from 'holdfast';
+import {Locker, type Lock, type LockEvents} from 'holdfast';
 import {AsyncLocalStorage} from 'node:async_hooks';
 import {subscribe, unsubscribe} from 'node:diagnostics_channel';
 
@@ -204,11 +204,16 @@ describe('the events of a locker', () => {
 
   it('have one id for each lock, also for shared locks with the same fencing token', async () => {
     const resource = newName();
-    const one = await locker.acquire(resource, {mode: 'shared'});
-    const two = await locker.acquire(resource, {mode: 'shared'});
-    await Promise.all([one.release(), two.release()]);
+    const read = (): Promise<Lock> => locker.acquire(resource, {mode: 'shared'});
 
-    expect(one.fence).to.equal(two.fence);
+    // The second reader gets a larger fencing token if the server's clock has just begun a new step.
+    await until(async () => {
+      events.length = 0;
+      const locks = [await read(), await read()] as const;
+      await Promise.all(locks.map((lock) => lock.release()));
+      return locks[0].fence === locks[1].fence;
+    });
+
     expect(new Set(events.map(([, event]) => event.id))).to.have.lengthOf(2);
   });
 

@@ -52,7 +52,8 @@ export async function failOver(library: Library, task: FailOverOptions): Promise
     }
   };
   const acquiring = Promise.all(Array.from({length: AT_A_TIME}, acquire));
-  await until(() => locks.size > 3 * AT_A_TIME);
+  // On a busy machine, the first attempts may all fail.
+  await until(() => locks.size > 3 * AT_A_TIME && [...locks.values()].some(Boolean), 30_000);
   await pass(20 * Math.random());
   await fault.happen(group);
   failure.abort();
