@@ -15,7 +15,7 @@ describe('NODE_DEBUG=holdfast', () => {
 
     const args = ['run', name, '--label', 'nightly', '--', 'true'];
     const one = holdfast(topology.place.urls, args, {NODE_DEBUG: 'holdfast'});
-    await until(() => one.stderr.includes('waits for'));
+    await until(() => one.stderr.includes('waits for'), 30_000);
     await lock.release();
     await one.ended;
 

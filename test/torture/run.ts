@@ -27,6 +27,9 @@ export interface Run extends RunOptions {
   readonly histories: ReadonlyMap<string, readonly Entry[]>;
 }
 
+/** The wait queue of a process that was killed stays this long, however short the TTL of locks is. */
+const WAIT_QUEUE_TTL_MS = 2000;
+
 /** Runs client processes that compete for locks while faults are injected, and checks their histories. */
 export async function run(options: RunOptions): Promise<Run> {
   const {scenario, seed, ttlMs, faultsMs} = options;
@@ -37,7 +40,7 @@ export async function run(options: RunOptions): Promise<Run> {
   await injectFor(faultsMs, scenario, world);
   const running = await world.finish();
   const keysLeft = await world.countLockKeys();
-  const keysLeaked = await keysLeftAfter(ttlMs * 1.5, world);
+  const keysLeaked = await keysLeftAfter(Math.max(ttlMs, WAIT_QUEUE_TTL_MS) * 1.5, world);
 
   const histories = world.histories();
   const findings = check({histories, writes: await world.writes(), killed: world.killed()});
