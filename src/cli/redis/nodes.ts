@@ -33,8 +33,7 @@ export function nodesOf(
   {redis = [], cluster}: ConnectionValues,
   env: Environment,
 ): readonly RedisUrl[] {
-  const lists = redis.length > 0 ? redis : [urlsInEnvironment(env) ?? []].flat();
-  const urls = lists.length > 0 ? lists.flatMap(splitList).map(parseRedisUrl) : [defaultUrl(env)];
+  const urls = redis.length > 0 ? parseLists(redis) : urlsWithoutOption(env);
 
   const addresses = urls.map(({address}) => address);
   const repeated = addresses.find((address, index) => addresses.indexOf(address) < index);
@@ -47,12 +46,21 @@ export function nodesOf(
 export const urlsInEnvironment = (env: Environment): string | undefined =>
   VARIABLES.map((name) => env[name] ?? '').find((value) => unwrapped(value) !== '');
 
-/** Returns the default, with a warning if a blank variable shows that another Redis was meant. */
-function defaultUrl(env: Environment): RedisUrl {
+const parseLists = (lists: readonly string[]): readonly RedisUrl[] =>
+  lists.flatMap(splitList).map(parseRedisUrl);
+
+/**
+ * Returns the URLs of the environment, or else the default. The default has a warning if a blank
+ * variable shows that another Redis was meant.
+ */
+function urlsWithoutOption(env: Environment): readonly RedisUrl[] {
+  const list = urlsInEnvironment(env);
+  if (list !== undefined) return parseLists([list]);
+
   const warnings = VARIABLES.filter((name) => env[name] !== undefined).map(
     (name) => `${name.trim()} is set but blank, so the default ${DEFAULT_URL} is used`,
   );
-  return {...parseRedisUrl(DEFAULT_URL), warnings};
+  return [{...parseRedisUrl(DEFAULT_URL), warnings}];
 }
 
 function splitList(list: string): readonly string[] {
