@@ -117,7 +117,7 @@ export function mayHandOver({lease, from, to, deadline, now, isSubscribed}: Hand
   );
 }
 
-/** Whether two requests have the same mode, label and TTL, so that one token can serve both. */
+/** Whether one token can serve two requests, which takes the same mode, label and TTL. */
 export const isAlike = (one: Request, other: Request): boolean =>
   one.resources.length === 1 &&
   other.resources.length === 1 &&

@@ -1,7 +1,7 @@
 // Knows which keys of a node may share a script call. A proxy such as twemproxy looks like one
 // server, but sends a script to the server of its first key, and does not check the other keys. If
 // one call contained two locks, the second lock would be written to the server of the first lock.
-// That may be the wrong server, so the second lock could get two holders.
+// The second lock may belong on another server, and could then get two holders.
 //
 // So keys share a call only if they are known to be on one server. For a Cluster or a Sentinel
 // client, the type of the client says which keys are. Any other client is probed once, when two
