@@ -6,6 +6,7 @@ import {setTimeout as pass} from 'node:timers/promises';
 import {isGrowing} from '../support/is-growing.js';
 import {newName} from '../support/names.js';
 import {requestsTo} from '../support/stats.js';
+import {untilSubscribed} from '../support/subscribed.js';
 import {cluster, oneNode, threeNodes, type Topology} from '../support/topologies.js';
 
 for (const {layout, nodes, whileWaiting} of [
@@ -41,6 +42,10 @@ for (const {layout, nodes, whileWaiting} of [
     });
 
     it('is far below one for each section when callers of one process hand the lock over', async () => {
+      // Without a subscription, a lock is only handed over for 10 ms, so the speed would decide.
+      await using keepsSubscription = await locker.acquire(newName());
+      await untilSubscribed(topology, keepsSubscription);
+
       const costs: number[] = [];
       for (let round = 0; round < 4; round += 1) {
         const name = newName();

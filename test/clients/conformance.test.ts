@@ -12,11 +12,15 @@ for (const {topology, start} of places) {
 
     before(ownServersOnly);
 
-    // The checks mostly wait, so all libraries run them at the same time. Each has its own servers, because some checks pause them.
+    // The checks mostly wait, so all libraries run them at the same time. Each library has its own
+    // servers, because some checks pause them. All servers are started before the first check,
+    // because starting dozens of processes would delay the checks that measure time.
     before(async () => {
+      const runs = await Promise.all(
+        subjects.map(async (library) => ({library, place: await start()})),
+      );
       await Promise.all(
-        subjects.map(async (library) => {
-          const place = await start();
+        runs.map(async ({library, place}) => {
           results.set(library.name, await checkLibrary(library, place));
           await place.stop();
         }),

@@ -6,6 +6,7 @@ import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
 import {layouts} from '../support/topologies.js';
 import {rejectionOf} from '../support/rejection.js';
+import {untilSubscribed} from '../support/subscribed.js';
 import {until} from '../support/until.js';
 
 // The next extension is 20 s away: what a holder knows before that, it was notified of.
@@ -23,15 +24,7 @@ describe('forceRelease', () => {
       const lock = await holder.acquire(name);
       const waiting = other.acquire(name);
       await until(async () => (await other.inspect(name)).waiters === 1);
-      // A locker subscribes a moment after it has acquired its first lock.
-      const channel = `holdfast:${lock.token.slice(0, 12)}`;
-      await until(async () => {
-        const counts = await Promise.all(
-          topology.direct.map((redis) => redis.pubsub('NUMSUB', channel)),
-        );
-        const subscribed = counts.filter(([, count]) => Number(count) > 0).length;
-        return subscribed >= topology.connect().length;
-      });
+      await untilSubscribed(topology, lock);
 
       const wasHeld = await other.forceRelease(name);
       await isLost(lock);
