@@ -19,16 +19,26 @@ const CONNECT_WITHIN_MS = 5000;
 const PAUSE_BETWEEN_ATTEMPTS_MS = 100;
 
 /**
- * The error for a password that the server does not need. The usual handshake does not cause it.
+ * How a server without a password answers `AUTH`. The usual handshake gets past that, so this error
+ * in a minimal handshake is a reason to try the usual one again.
  */
 const NEEDLESS_PASSWORD = /without any password/;
 
-/** Errors that retrying cannot fix: a wrong user, password or database. */
-const PERMANENT =
-  /\b(?:WRONGPASS|NOAUTH|NOPERM)\b|invalid password|without any password|\bERR .*\b(?:DB index|SELECT)\b/;
+const WRONG_LOGIN = /\b(?:WRONGPASS|NOAUTH|NOPERM)\b|invalid password/;
 
-/** Errors which mean that the database or the Sentinel master in the URL does not exist. */
-const WRONG_URL = /\bERR .*\b(?:DB index|SELECT)\b|\bNo such master\b/;
+const UNKNOWN_DATABASE = /\bERR .*\b(?:DB index|SELECT)\b/;
+
+const UNKNOWN_MASTER = /\bNo such master\b/;
+
+/** Whether an error would come again if the client repeated the same handshake. */
+const isPermanent = (message: string): boolean =>
+  [WRONG_LOGIN, NEEDLESS_PASSWORD, UNKNOWN_DATABASE, UNKNOWN_AUTHORITY].some((error) =>
+    error.test(message),
+  );
+
+/** Whether an error says that the URL names a database or a Sentinel master that does not exist. */
+const isWrongUrl = (message: string): boolean =>
+  UNKNOWN_DATABASE.test(message) || UNKNOWN_MASTER.test(message);
 
 /** What one attempt has found out. A node is named by its index. */
 interface Outcome {
@@ -96,7 +106,7 @@ async function waitForMajority(
         if (refused.has(index)) return;
         const message = messageOf(error);
         errors.set(index, message);
-        if (PERMANENT.test(message) || UNKNOWN_AUTHORITY.test(message)) refused.add(index);
+        if (isPermanent(message)) refused.add(index);
         else if (CLOSED.test(message) && url !== undefined && isOneServer(url)) closed.add(index);
         if (refused.size >= half || closed.size >= half) resolve();
       };
@@ -120,7 +130,7 @@ function cannotConnect(urls: readonly RedisUrl[], {connected, errors}: Outcome):
   const details = failures.map(({url, why}) => `  ${url.address}: ${why}`);
   const hints = new Set(failures.flatMap(({url, why}) => hintFor(url, why) ?? []));
   return new CliError(
-    failures.some(({why}) => WRONG_URL.test(why)) ? EXIT.usage : EXIT.unavailable,
+    failures.some(({why}) => isWrongUrl(why)) ? EXIT.usage : EXIT.unavailable,
     ['Cannot connect to Redis:', ...details, ...hints].join('\n'),
   );
 }
