@@ -30,7 +30,7 @@ async function withShortTimeout(run: Run): Promise<void> {
   const lines = {
     perSecond: run.line('timeout of 1 s, calls that get their lock in time', {
       unit: '/s',
-      headline: 'Redis is overloaded, calls served within 1 s',
+      headline: 'Redis is overloaded, calls served before their timeout',
     }),
     share: run.line('timeout of 1 s, those calls ÷ what Redis can take', {
       atLeast: 0.8,

@@ -163,7 +163,7 @@ export const rows: Readonly<Record<string, Row>> = {
         const label = `${processes} processes`;
         const isDetail = processes > 16;
         if (run.isReport && isDetail) continue;
-        const headline = isDetail ? undefined : 'longest wait of 16 processes (p99)';
+        const headline = isDetail ? undefined : '16 processes want one lock, p99 of the wait';
         const goal = {unit: '/s', over: 'redis-semaphore', atLeast, isDetail};
         await contended(run, {
           subjects: [...run.libraries, BARE_QUEUE],
@@ -198,7 +198,7 @@ export const rows: Readonly<Record<string, Row>> = {
   'network-processes': {
     title: 'The same over a network with a latency of 1 ms each way',
     async measure(run) {
-      const headline = '16 processes share a lock over a network';
+      const headline = 'turns of 16 processes at one lock, over a network';
       const goal = {unit: '/s', over: 'redis-semaphore', atLeast: 1.3, headline};
       await contended(run, {
         subjects: run.libraries,

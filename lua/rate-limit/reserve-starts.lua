@@ -10,12 +10,13 @@
 -- Read this script from its end. `serveInFull` is the general case: it takes back unused start
 -- times, gives the first call the turn that the process has reserved, and calls `giveStartTimes`.
 -- `serveFromTail` is only a shortcut for a "crowd", which means about 25 or more waiting processes.
+-- The shortcut serves a process that still has long to wait, without reading all reservations.
 --
 -- Three terms in the arguments and the reply:
 --
 --   epoch         when the hash was created. The epoch changes if the hash expires or is lost
---   generation    changes with the epoch, and also with every reset. A start time can only be given
---                 back in the generation in which it was counted
+--   generation    changes with the epoch, and also with every call of `rate.reset()`. A start time
+--                 can only be given back in the generation in which it was counted
 --   latest start  a start time plus a tolerance. The call must not start after this time
 --
 -- KEYS[1]  the hash of include/rate-limit/stored-rate.lua
@@ -25,9 +26,11 @@
 --             first gave it back, by which the script knows a repetition and refunds only once
 --          2. The calls that want a start time. Each has its cost and its maximum wait
 -- Returns  {now, epoch, generation, windowMs, remaining, resetAfterMs, toleranceMs,
---          firstToleranceMs, waitMs…}. `remaining` is what was left before these calls. There is
---          a waitMs for each call that the script got to, negative if it exceeds the call's
---          maximum wait. The whole reply is empty if the process knows a different epoch
+--          firstToleranceMs, waitMs…}. `remaining` is what was left before these calls.
+--          `firstToleranceMs` replaces `toleranceMs` for the first call, whose reservation may
+--          allow less. There is a waitMs for each call that the script got to, negative if it
+--          exceeds the call's maximum wait. The whole reply is empty if the process knows a
+--          different epoch
 -- @include rate-limit/reservations
 
 -- A `tail` is computed anew after this time, because earlier versions do not update it.

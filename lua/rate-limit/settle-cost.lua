@@ -15,10 +15,13 @@ local validMs, extraCost = validUntil - rate.now, realCost - estimate
 if validMs <= 0 then return {rate.now} end
 
 local function bookExtraCost()
-  -- The extra cost must not stop counting before the estimate, nor seem to precede a count of an
-  -- API that the call came after. A latest start that is a window ahead stems from a wrong clock.
-  -- `now` is rounded down, so without the 1 the extra cost would count for less than a window.
-  local at = math.max(rate.now + 1, math.min(tonumber(latestStart), rate.now + rate.windowMs))
+  -- The estimate was booked at the call's latest start, which may still be ahead. Booked any
+  -- earlier, the extra cost would leave the window first, and could seem to be older than a
+  -- `setRemaining` that it has to count against. Only a wrong clock can put a latest start more
+  -- than a window ahead.
+  local estimateAt = math.min(tonumber(latestStart), rate.now + rate.windowMs)
+  -- `now` is rounded down, so a cost that is booked at `now` would count for less than a window.
+  local at = math.max(rate.now + 1, estimateAt)
   -- Far above the limit, groups of the usual size would grow in number with every call.
   countCalls(rate, at, extraCost, usedOf(rate) > 2 * rate.limit)
   -- The reservations have assumed the estimate.

@@ -117,7 +117,7 @@ export function mayHandOver({lease, from, to, deadline, now, isSubscribed}: Hand
   );
 }
 
-/** Whether one token can serve two requests, which takes the same mode, label and TTL. */
+/** Whether two requests can share one token. They must have the same mode, label and TTL. */
 export const isAlike = (one: Request, other: Request): boolean =>
   one.resources.length === 1 &&
   other.resources.length === 1 &&

@@ -14,10 +14,10 @@ import {roleOf} from './role.js';
 import {within} from './within.js';
 
 /**
- * The minimum pause between two tries to open a spare connection, because the application's client
- * seems dead. If the application's client has recovered by the end of a try, its replies were
- * probably just slow. The pause then doubles, so that a slow server does not get a new connection
- * every second.
+ * When the application's client seems dead, we try to open a connection of our own. This is the
+ * minimum pause between two tries. If the application's client has recovered by the end of a try,
+ * its replies were probably just slow. The pause then doubles, so that a slow server does not get a
+ * new connection every second.
  */
 const PAUSE_MS = 1000;
 const MAX_PAUSE_MS = 60_000;

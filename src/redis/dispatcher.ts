@@ -165,7 +165,8 @@ class HeldRequest implements HeldAttempt {
 
   couldGetQuorum(): boolean {
     const {awaited, quorum} = this.#request.rules;
-    // A node that is down may have room, but would not add a vote.
+    // Only awaited nodes count: the throttle of a node that is down may be able to send the
+    // attempt, but that node would not vote.
     let voters = awaited;
     for (const other of entriesOf.get(this.#request) ?? []) {
       if (!other.#place.throttle.couldFollow) voters = withoutNode(voters, other.#place.node);

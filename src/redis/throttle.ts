@@ -10,14 +10,16 @@
 //   renewals, releases ───────────────────────────────────────────────┘
 //
 // The window is adjusted as in TCP. It doubles with each round trip while attempts wait for it. A
-// timer ticks every 40 ms, and shrinks the window if even the quickest replies have spent two ticks
-// in a queue. The server therefore always has work, but little more than a tenth of a second of it.
+// timer ticks every 40 ms, and shrinks the window if even the quickest replies have waited at the
+// server for two ticks. The server therefore always has work, but little more than a tenth of a
+// second of it.
 //
-// The order in which attempts leave depends on the time that their callers have left:
+// The order in which attempts leave depends on the time that their callers have left, compared with
+// the time that the latest reply took. The arrows show the order within each group:
 //
 //   little              some                  enough
 //   ├───────────────────┼─────────────────────┼──────────────────────────▶ deadline
-//   now                 1.5 × latest reply    3 × latest reply
+//   now                 1.5 × reply time      3 × reply time
 //   not sent            ◀── sent second ──────┤├── sent first ───────────▶
 //
 // In a long overload, the earliest deadline always belongs to a caller that is about to give up. If

@@ -50,8 +50,8 @@ const parseLists = (lists: readonly string[]): readonly RedisUrl[] =>
   lists.flatMap(splitList).map(parseRedisUrl);
 
 /**
- * Returns the URLs of the environment, or else the default. The default has a warning if a blank
- * variable shows that another Redis was meant.
+ * Returns the URLs in the environment variables, or else the default URL. If a variable is set but
+ * blank, the user probably meant another Redis, so the default URL comes with a warning.
  */
 function urlsWithoutOption(env: Environment): readonly RedisUrl[] {
   const list = urlsInEnvironment(env);

@@ -94,7 +94,8 @@ export function parseRedisUrl(url: string): RedisUrl {
   const {userInfo, place, query} = splitParts(rest);
   const groups = PLACES[kind].exec(place)?.groups;
   if (groups === undefined) {
-    // A Sentinel URL is allowed to have several hosts, so the message must not blame them.
+    // `problemOf` reports a list of hosts as a mistake, but a Sentinel URL may have such a list. So
+    // a URL of another kind is only passed to `problemOf` if it contains a space.
     const problem = kind === 'server' || /\s/.test(place) ? problemOf(place) : undefined;
     throw malformed(problem ?? 'in another form');
   }
