@@ -26,11 +26,11 @@
 --             first gave it back, by which the script knows a repetition and refunds only once
 --          2. The calls that want a start time. Each has its cost and its maximum wait
 -- Returns  {now, epoch, generation, windowMs, remaining, resetAfterMs, toleranceMs,
---          firstToleranceMs, waitMs…}. `remaining` is what was left before these calls.
---          `firstToleranceMs` replaces `toleranceMs` for the first call, whose reservation may
---          allow less. There is a waitMs for each call that the script got to, negative if it
---          exceeds the call's maximum wait. The whole reply is empty if the process knows a
---          different epoch
+--          firstToleranceMs, waitMs…}. `remaining` is how much of the limit was unused before these
+--          calls. `firstToleranceMs` replaces `toleranceMs` for the first call, whose reservation
+--          may allow less. There is a waitMs for each call that the script got to, negative if it
+--          exceeds the call's maximum wait. The whole reply is empty if the request names an
+--          outdated epoch. The process then restores its calls (src/rate-limit/ledger.ts)
 -- @include rate-limit/reservations
 
 -- A `tail` is computed anew after this time, because earlier versions do not update it.

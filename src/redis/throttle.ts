@@ -27,9 +27,9 @@
 // attempt that is not sent stays here, in case the server gets faster, until its deadline.
 //
 // With several nodes, the process has a throttle for each. These throttles must send the same
-// attempts at about the same time, or few attempts would get a quorum. So a throttle is the first
-// to send an attempt only if enough other throttles have room to follow. Those throttles then send
-// that attempt before any other.
+// attempts at about the same time, or few attempts would get a quorum. So if no throttle has sent
+// an attempt yet, a throttle sends it only if enough other throttles have room to follow. Those
+// throttles then send that attempt before any other.
 
 import {EarliestTimer} from '../common/earliest-timer.js';
 import {afterInput, afterTurn} from '../common/runtime.js';

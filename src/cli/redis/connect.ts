@@ -19,8 +19,8 @@ const CONNECT_WITHIN_MS = 5000;
 const PAUSE_BETWEEN_ATTEMPTS_MS = 100;
 
 /**
- * How a server without a password answers `AUTH`. The usual handshake gets past that, so this error
- * in a minimal handshake is a reason to try the usual one again.
+ * How a server without a password answers `AUTH`, which the minimal handshake sends. Such a server
+ * accepts the login with `HELLO` of the usual handshake, so that handshake is tried again.
  */
 const NEEDLESS_PASSWORD = /without any password/;
 

@@ -94,8 +94,8 @@ export function parseRedisUrl(url: string): RedisUrl {
   const {userInfo, place, query} = splitParts(rest);
   const groups = PLACES[kind].exec(place)?.groups;
   if (groups === undefined) {
-    // `problemOf` reports a list of hosts as a mistake, but a Sentinel URL may have such a list. So
-    // a URL of another kind is only passed to `problemOf` if it contains a space.
+    // `problemOf` reports lists of hosts and spaces. A space is a mistake in every URL, but a list
+    // of hosts only in the URL of a plain server.
     const problem = kind === 'server' || /\s/.test(place) ? problemOf(place) : undefined;
     throw malformed(problem ?? 'in another form');
   }
