@@ -30,11 +30,17 @@ export function runOn(
   return call.reply;
 }
 
+export interface AttemptOptions {
+  /** The weight of the script in the throttle, where a request for one lock weighs 1. */
+  readonly size?: number;
+  /** For how long the throttle may hold the script back, if that is less than its timeout. */
+  readonly maxHeldMs?: number;
+}
+
 /**
  * Like `runOn`, for the first request of a caller. While the server is overloaded, the script waits
  * for its turn with the attempts for locks, and is not sent if its reply would come too late.
  *
- * @param size the weight of the script in the throttle, where a request for one lock weighs 1.
  * @throws {NodeError}
  */
 export function attemptOn(
@@ -43,7 +49,7 @@ export function attemptOn(
   keys: readonly string[],
   args: readonly string[],
   timeoutMs: number,
-  size: number = keys.length,
+  {size = keys.length, maxHeldMs = Infinity}: AttemptOptions = {},
 ): Promise<readonly unknown[]> {
   const server = node.serverOf(keys[0] ?? '');
   const send = (leftMs: number): Promise<readonly unknown[]> => {
@@ -55,10 +61,10 @@ export function attemptOn(
   if (server.throttle.hasRoomFor(size)) return send(timeoutMs);
 
   return new Promise((resolve, reject) => {
-    const deadline = node.clock.now() + timeoutMs;
+    const heldAt = node.clock.now();
     let hasLeft = false;
     server.throttle.hold({
-      deadline,
+      deadline: heldAt + Math.min(timeoutMs, maxHeldMs),
       delayedAt: -Infinity,
       size,
       isOver: () => hasLeft,
@@ -66,7 +72,7 @@ export function attemptOn(
       delayed: () => {},
       send(now) {
         hasLeft = true;
-        resolve(send(deadline - now));
+        resolve(send(heldAt + timeoutMs - now));
       },
       refuse(error) {
         hasLeft = true;

@@ -100,24 +100,31 @@ describe('a Redis that gets more requests than it can take', () => {
     expect(server.requests).to.be.at.most(2.1 * servedAt.length);
   });
 
-  it('completes the calls of `once` that it begins, and blames no holder for the others', async () => {
-    const server = newServer(10);
-    const locker = await newLocker([server.connect()], {timeoutMs: 1000});
-    const calls: Promise<unknown>[] = [];
+  for (const {timeoutMs, msPerLock, perSecond} of [
+    {timeoutMs: 1000, msPerLock: 10, perSecond: 200},
+    // Three replies of an overloaded server can take longer than this timeout.
+    {timeoutMs: 300, msPerLock: 2, perSecond: 333},
+  ]) {
+    it(`completes the calls of \`once\` that it begins within ${timeoutMs} ms, and blames no holder for the others`, async () => {
+      const server = newServer(msPerLock);
+      const locker = await newLocker([server.connect()], {timeoutMs});
+      const calls: Promise<unknown>[] = [];
 
-    for (let index = 0; index < 1000; index += 1) {
-      calls.push(locker.once(`report:${index}`, () => 'done').catch((error: unknown) => error));
-      await clock.advance(5);
-    }
-    const outcomes = await clock.until(Promise.all(calls));
+      for (let index = 0; index < 5 * perSecond; index += 1) {
+        calls.push(locker.once(`report:${index}`, () => 'done').catch((error: unknown) => error));
+        await clock.advance(1000 / perSecond);
+      }
+      const outcomes = await clock.until(Promise.all(calls));
 
-    // A call has an acquisition, a release and three other requests, so 33 fit into a second.
-    const served = outcomes.slice(400).filter((outcome) => outcome === 'done');
-    expect(served.length / 3).to.be.at.least(0.7 * 33);
-    for (const error of outcomes.filter((outcome) => outcome !== 'done')) {
-      expect(error).to.be.an.instanceOf(QuorumError);
-    }
-  });
+      // An acquisition, a release and three other requests together cost as much as three locks.
+      const capacity = 1000 / (3 * msPerLock);
+      const served = outcomes.slice(2 * perSecond).filter((outcome) => outcome === 'done');
+      expect(served.length / 3).to.be.at.least(0.8 * capacity);
+      for (const error of outcomes.filter((outcome) => outcome !== 'done')) {
+        expect(error).to.be.an.instanceOf(QuorumError);
+      }
+    });
+  }
 
   it('gets the text of a script once, however many requests find that it is missing', async () => {
     const server = newServer();
