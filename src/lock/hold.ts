@@ -371,7 +371,7 @@ export class Hold implements Renewable, LeaseHolder {
     });
     const isUnanswered = why === LOSS.notExtended && this.#renewal.renewAt === Infinity;
     if (isUnanswered) {
-      this.#extendError ??= quorum.pendingError(givenNames(this.request), 'Could not extend');
+      this.#extendError ??= quorum.pendingRenewalError(givenNames(this.request));
     }
     return why;
   }

@@ -113,7 +113,8 @@ export class NodeHealth {
 
   /** Notes an error, from the server or from the client. */
   failed(error: NodeError): void {
-    if (error.replyCode !== undefined) this.#errorReply = error;
+    // `NOSCRIPT` explains no later delay, because a call that is still wanted is sent again.
+    if (error.replyCode !== undefined && error.replyCode !== 'NOSCRIPT') this.#errorReply = error;
     if (showsService(error)) {
       this.served(this.#clock.now());
     } else {

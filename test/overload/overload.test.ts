@@ -126,6 +126,32 @@ describe('a Redis that gets more requests than it can take', () => {
     });
   }
 
+  it('is not said to lack a script when a caller times out', async () => {
+    const server = newServer();
+    const locker = await newLocker([server.connect(200)]);
+    await clock.until(server.send('SCRIPT', ['FLUSH']));
+    const call = (): Promise<unknown> =>
+      clock.until(locker.acquire('order', {timeoutMs: 100}).catch(String));
+
+    // The reply to the first call is NOSCRIPT, and comes when its caller has given up.
+    await call();
+    await clock.advance(350);
+
+    expect(await call()).to.include('no reply so far');
+  });
+
+  it('is not said to have held back the renewal of a lock that is lost', async () => {
+    const server = newServer();
+    const locker = await newLocker([server.connect()]);
+    const lock = await clock.until(locker.acquire('held', {ttlMs: 600}));
+
+    // Before holdfast knows how slow the server is, it sends work for more than this TTL.
+    const names = Array.from({length: 600}, (_, index) => `order:${index}`);
+    await clock.until(Promise.all(names.map((name) => locker.using(name, () => {}))));
+
+    expect(String(lock.signal.reason)).to.include('no reply so far');
+  });
+
   it('gets the text of a script once, however many requests find that it is missing', async () => {
     const server = newServer();
     let texts = 0;
