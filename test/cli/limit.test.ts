@@ -36,7 +36,7 @@ describe('holdfast limit', () => {
     expect(code).to.equal(EXIT.ok);
     const [head, minute, day] = stdout.split('\n');
     expect(head).to.match(/^WINDOW +USED +NEXT START +REASON$/);
-    expect(minute).to.match(/^1 m +1 of 1 +in .+ limit, for /);
+    expect(minute).to.match(/^1 m +1 of 1 +in .+ limit, since .+ ago$/);
     expect(day).to.match(/^1 d +7 of 100 +now$/);
   });
 

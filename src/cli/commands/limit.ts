@@ -33,7 +33,9 @@ export const limit: Command = define({
             timeText(windowMs),
             `${used} of ${max}`,
             waitMs === 0 ? 'now' : `in ${timeText(waitMs)}`,
-            since === undefined ? '' : `${reason}, for ${timeText(Date.now() - since.getTime())}`,
+            since === undefined
+              ? ''
+              : `${reason}, since ${timeText(Date.now() - since.getTime())} ago`,
           ]);
         context.stdout.write(`${table([HEADINGS, ...rows]).join('\n')}\n`);
       } else createReporter(context).info(`No calls are counted for ${quoted(resource)}`);
