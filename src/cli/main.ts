@@ -1,6 +1,7 @@
 import {readFileSync} from 'node:fs';
 
 import {HoldfastError, LockLostError, LockTimeoutError, NodeError, QuorumError} from '../index.js';
+import {USE_CLUSTER_CLIENT} from '../redis/explain.js';
 import {parse} from './arguments.js';
 import type {Command, Context} from './command.js';
 import {demo} from './commands/demo.js';
@@ -105,7 +106,8 @@ export function failureOf(error: unknown): {readonly code: number; readonly mess
   const {message, stack = message} = error;
   if (error instanceof CliError) return {code: error.exitCode, message};
   if (error instanceof QuorumError || error instanceof NodeError) {
-    return {code: EXIT.unavailable, message};
+    const withFlag = message.replaceAll(USE_CLUSTER_CLIENT, 'so add --cluster');
+    return {code: EXIT.unavailable, message: withFlag};
   }
   if (error instanceof LockTimeoutError) return {code: EXIT.busy, message};
   if (error instanceof LockLostError) return {code: EXIT.lost, message};

@@ -24,6 +24,9 @@ const REPLICA: Meaning = {
 
 const UNKNOWN_COMMAND = 'unknown command';
 
+/** The end of the advice for `MOVED`, which the command line replaces by advice of its own. */
+export const USE_CLUSTER_CLIENT = 'which needs a Cluster client, such as `new Cluster()`';
+
 /** What the errors of a server mean, by their first word. */
 const MEANINGS: Readonly<Record<string, Meaning>> = {
   READONLY: REPLICA,
@@ -40,8 +43,7 @@ const MEANINGS: Readonly<Record<string, Meaning>> = {
   FENCE: {consequence: 'throw'},
   MOVED: {
     consequence: 'throw',
-    advice:
-      'the server belongs to a Cluster, which needs a Cluster client, such as `new Cluster()`',
+    advice: `the server belongs to a Cluster, ${USE_CLUSTER_CLIENT}`,
   },
   NOAUTH: {consequence: 'throw', advice: 'give the client a password'},
   // The error of a `MemoryRedis` if the package with its Lua engine is not installed.

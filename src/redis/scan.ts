@@ -1,34 +1,63 @@
-import {UnexpectedReplyError, type AdaptedClient, type RedisClient} from './client.js';
+import {
+  UnexpectedReplyError,
+  type AdaptedClient,
+  type OwnConnection,
+  type RedisClient,
+} from './client.js';
 import {explain} from './explain.js';
 import {withOwnConnection} from './own-connection.js';
 
 /** With this `COUNT`, one step blocks a server for well below a millisecond. */
 const KEYS_PER_STEP = '500';
 
-/** The clients whose server has replied to `SCAN`. */
+/** Even with only two shards, the chance that one shard has all these keys is 2 to the -32. */
+const SAMPLES = 32;
+
+/** The clients whose server has passed `checkScan`. */
 const checked = new WeakSet<AdaptedClient>();
 
 /**
- * Throws if the server closes the connection at `SCAN`, as twemproxy does. The check uses a
- * connection of our own, because ioredis would connect and send the command again for ever, and all
- * commands of the application would be stuck behind it.
+ * Throws if a scan with this client would not find all keys that begin with `prefix`. The check
+ * uses a connection of our own, because a proxy may close the connection at `SCAN`. ioredis would
+ * then connect and send the command again for ever, and all commands of the application would be
+ * stuck behind it.
  */
-export async function checkScan(client: AdaptedClient, timeoutMs: number): Promise<void> {
-  const mayBeProxy = client.isCluster !== true && client.leaving === undefined;
-  if (!mayBeProxy || checked.has(client)) return;
+export async function checkScan(
+  client: AdaptedClient,
+  prefix: string,
+  timeoutMs: number,
+): Promise<void> {
+  const isClientOfOneServer = client.isCluster !== true && client.leaving === undefined;
+  if (!isClientOfOneServer || checked.has(client)) return;
 
-  const failure = await withOwnConnection(client, '', timeoutMs, (connection) =>
-    connection.send('SCAN', ['0', 'COUNT', '1']).then(
-      () => undefined,
-      (error: unknown) => (explain(error) === undefined ? error : undefined),
-    ),
+  await withOwnConnection(client, '', timeoutMs, (connection) =>
+    Promise.all([checkHasScan(connection), checkHasAllKeys(connection, prefix)]),
   );
-  if (failure !== undefined) {
+  checked.add(client);
+}
+
+/** Throws if the server closes the connection at `SCAN`, as twemproxy does. */
+async function checkHasScan(connection: OwnConnection): Promise<void> {
+  try {
+    await connection.send('SCAN', ['0', 'COUNT', '1']);
+  } catch (cause) {
+    // An error reply comes from a server, and the scan itself will report it.
+    if (explain(cause) !== undefined) return;
     const message =
       'the connection closed at the command SCAN, which proxies such as twemproxy do not support';
-    throw new Error(message, {cause: failure});
+    throw new Error(message, {cause});
   }
-  checked.add(client);
+}
+
+/** Throws `MOVED` if the server is one shard of a Cluster, whose `SCAN` finds only its own keys. */
+async function checkHasAllKeys(connection: OwnConnection, prefix: string): Promise<void> {
+  const read = (key: string): Promise<unknown> =>
+    connection.send('GET', [key]).catch((error: unknown) => {
+      if (explain(error)?.replyCode === 'MOVED') throw error;
+    });
+  await Promise.all(
+    Array.from({length: SAMPLES}, () => read(`${prefix}:probe:${crypto.randomUUID()}`)),
+  );
 }
 
 /** Scans several servers, and removes the prefix that the client puts before each key. */

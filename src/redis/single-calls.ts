@@ -149,7 +149,7 @@ export async function* scanKeys(
   try {
     await within(timeoutMs, node.ready());
     const {client} = node;
-    await checkScan(client, timeoutMs);
+    await checkScan(client, prefix, timeoutMs);
     const keys =
       client.scan?.(prefix) ?? scan((command, args) => client.send(command, args), prefix);
     const steps = keys[Symbol.asyncIterator]();

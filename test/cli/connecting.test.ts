@@ -12,6 +12,7 @@ import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedisNodes} from '../support/servers/start-redis-nodes.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {startTwemproxy, type Twemproxy} from '../support/servers/start-twemproxy.js';
+import {cluster} from '../support/topologies.js';
 import {copyBeside, holdfast, type Copy} from './support/holdfast.js';
 
 const PACKAGES = ['ioredis', 'redis', 'redis5', 'iovalkey'];
@@ -74,6 +75,13 @@ describe(`the command line with each of ${PACKAGES.join(', ')}`, function () {
         await expectEnd(['list'], 69, 'twemproxy');
       });
     }
+
+    it('says that --cluster is wrong', async () => {
+      const one = holdfast([url], ['who', 'x', '--cluster']);
+
+      expect(await one.ended, one.stderr).to.equal(69);
+      expect(one.stderr).to.contain('remove --cluster');
+    });
   });
 
   describe('says what to change', () => {
@@ -106,6 +114,15 @@ describe(`the command line with each of ${PACKAGES.join(', ')}`, function () {
         expectAdvice(`redis://:secret@127.0.0.1:${tlsPort}`, 'use rediss://'),
         expectAdvice(`rediss://:secret@127.0.0.1:${server.port}`, 'use redis://'),
       ]));
+
+    it('if the server belongs to a Cluster, and --cluster is missing', async () => {
+      const {place} = await cluster.get();
+
+      const one = holdfast(place.urls.slice(0, 1), ['list']);
+
+      expect(await one.ended, one.stderr).to.equal(69);
+      expect(one.stderr).to.contain('add --cluster').and.not.contain('new Cluster');
+    });
 
     it('if the Sentinels require a password', async () => {
       const config = `requirepass secret\nsentinel monitor main ${server.host} ${server.port} 1\n`;

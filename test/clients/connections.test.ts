@@ -423,6 +423,18 @@ describe('a client that can never run a script', () => {
     expect(errors.join('\n')).to.include('`new Cluster()`');
   });
 
+  it('fails to list the locks when the server is one of a Cluster, instead of listing a part', async () => {
+    const {place} = await cluster.get();
+    const client = new Redis(at(place.urls, 0));
+    await using locker = new Locker(client);
+
+    const listing = locker.list({prefix: newName()})[Symbol.asyncIterator]().next();
+    const error = await listing.catch(String);
+    client.disconnect();
+
+    expect(error).to.be.a('string').that.includes('`new Cluster()`');
+  });
+
   it('fails at once when the server does not have a command', async () => {
     await using limited = await startRedis({args: ['--rename-command', 'TIME', '']});
     const client = new Redis(limited.url);

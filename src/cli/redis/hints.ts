@@ -35,6 +35,11 @@ const HINTS: readonly Hint[] = [
   },
   {
     error: CLOSED,
+    appliesTo: ({isCluster, isTls}) => isCluster && !isTls,
+    advice: 'If this port expects TLS, use rediss://. If it is twemproxy, remove --cluster.',
+  },
+  {
+    error: CLOSED,
     appliesTo: ({isTls, path, master}) => !isTls && path === undefined && master === undefined,
     advice: 'If this port expects TLS, use rediss://.',
   },
