@@ -126,6 +126,19 @@ describe('a Redis that gets more requests than it can take', () => {
     });
   }
 
+  it('does not keep a call of `once` beyond its timeout for the release of its lock', async () => {
+    const locker = await newLocker([newServer().connect(100)]);
+    await clock.until(locker.once('warm-up', () => {}));
+    const from = clock.monotonic();
+
+    // The timeout comes during the third round trip, in which the call has the lock.
+    const calling = locker.once('report', () => 'done', {timeoutMs: 500});
+    const error = await clock.until(calling.catch((reason: unknown) => reason));
+
+    expect(error).to.be.an.instanceOf(QuorumError);
+    expect(clock.monotonic() - from).to.be.below(520);
+  });
+
   it('is not said to lack a script when a caller times out', async () => {
     const server = newServer();
     const locker = await newLocker([server.connect(200)]);
