@@ -43,9 +43,6 @@ export interface VirtualClockOptions {
 // Saved when this module loads, because `install` replaces the global functions.
 const {setImmediate: nextTurn, clearTimeout, clearImmediate} = globalThis;
 
-/** Resolves when all callbacks of settled promises have run. */
-const settled = (): Promise<void> => new Promise((resolve) => void nextTurn(resolve));
-
 const earlier = (a: Task, b: Task): number => a.at - b.at || a.order - b.order;
 
 /**
@@ -184,7 +181,7 @@ export class VirtualClock implements Clocks, Disposable {
     if (this.#isRunning) throw new Error('The virtual clock is already being advanced');
     this.#isRunning = true;
     try {
-      await settled();
+      await this.#settled();
       while (mayContinue()) {
         const task = this.#tasks.pop();
         if (task === undefined) return;
@@ -203,10 +200,20 @@ export class VirtualClock implements Clocks, Disposable {
     try {
       run();
       // Keep `#owner` set until the promise callbacks have run, so that their timers inherit it.
-      if (!isSynchronous) await settled();
+      if (!isSynchronous) await this.#settled();
     } finally {
       this.#owner = undefined;
     }
+  }
+
+  /** Resolves when all promise callbacks have run. The clock then runs its next task at once. */
+  #settled(): Promise<void> {
+    return new Promise((resolve) => {
+      nextTurn(resolve);
+      // Node.js runs that next task and its promise callbacks between these two immediates, and
+      // serves real sockets only afterwards. The timers of a real client must not get an owner.
+      nextTurn(() => (this.#owner = undefined));
+    });
   }
 
   #replacements(): Record<string, unknown> {

@@ -326,7 +326,7 @@ class Simulation {
     if (killed === 0 && this.#waiting > 0)
       this.#history.violate(`${this.#waiting} callers still wait`);
     const countTimers = (): number => ownedTimers(this.#clock);
-    // A real client of another test in this process may just have set some, which fire once. Those of a locker would come again.
+    // The timers of a killed process are only dropped when they are due. Those of a live locker would come again.
     if (countTimers() > 0) await this.#clock.advance(CLEANUP_MS);
     if (countTimers() > 0) this.#history.violate(`${countTimers()} timers are left`);
     const mayStay = this.#plan.kind === 'stepping' || this.#plan.isSetBack;

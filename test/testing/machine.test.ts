@@ -1,6 +1,7 @@
 import {expect} from 'chai';
 import {Locker, LockLostError, type Lock} from 'holdfast';
 import {Machine, MemoryRedis, VirtualClock, type Link} from 'holdfast/testing';
+import {clearImmediate as clearRealImmediate, setImmediate as setRealImmediate} from 'node:timers';
 
 import {errorOf} from './support/error-of.js';
 
@@ -78,6 +79,25 @@ describe('simulated machines', () => {
     await clock.advance(50);
 
     expect(calls).to.deep.equal([]);
+  });
+
+  it('do not own the timers of real callbacks that come between their tasks', async () => {
+    const machine = new Machine(clock);
+    let pending = 0;
+    // This stands for a real client, which sets a timer whenever its socket has data.
+    const setTimer = (): void => {
+      pending += 1;
+      setTimeout(() => (pending -= 1), 100);
+      real = setRealImmediate(setTimer);
+    };
+    let real = setRealImmediate(setTimer);
+
+    await clock.until(machine.run(() => machine.sleep(10)));
+    clearRealImmediate(real);
+    machine.kill();
+    await clock.advance(200);
+
+    expect(pending).to.equal(0);
   });
 
   it('run nothing after a kill', async () => {
