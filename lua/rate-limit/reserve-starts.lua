@@ -22,15 +22,16 @@
 -- KEYS[1]  the hash of include/rate-limit/stored-rate.lua
 -- ARGV[1..n]  the values that `parseRequest` reads into `request`, and then two lists:
 --          1. A count, and that many unused start times that the process gives back. Each has its
---             generation, its latest start, its cost, and the sequence number of the request that
---             first gave it back, by which the script knows a repetition and refunds only once
+--             generation, its latest start, its cost, and a sequence number. After a lost reply the
+--             process gives a start time back again, and the number lets the script refund it once
 --          2. The calls that want a start time. Each has its cost and its maximum wait
 -- Returns  {now, epoch, generation, windowMs, remaining, resetAfterMs, toleranceMs,
---          firstToleranceMs, waitMs…}. `remaining` is how much of the limit was unused before these
---          calls. `firstToleranceMs` replaces `toleranceMs` for the first call, whose reservation
---          may allow less. There is a waitMs for each call that the script got to, negative if it
---          exceeds the call's maximum wait. The whole reply is empty if the request names an
---          outdated epoch. The process then restores its calls (src/rate-limit/ledger.ts)
+--          firstToleranceMs, waitMs…}. `remaining` is how much of the limit was unused before
+--          these calls. The first call gets `firstToleranceMs`, because its reservation may have a
+--          smaller tolerance. There is a waitMs for each call that the script got to, negative if
+--          it exceeds the call's maximum wait. The whole reply is empty if the request names an
+--          outdated epoch. Redis has then lost its counts, and the process reports its recent calls
+--          again (src/rate-limit/ledger.ts)
 -- @include rate-limit/reservations
 
 -- A `tail` is computed anew after this time, because earlier versions do not update it.

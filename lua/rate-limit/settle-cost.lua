@@ -15,10 +15,10 @@ local validMs, extraCost = validUntil - rate.now, realCost - estimate
 if validMs <= 0 then return {rate.now} end
 
 local function bookExtraCost()
-  -- The estimate was booked at the call's latest start, which may still be ahead. The extra cost
-  -- must not be booked before that time, or it would leave the window before the estimate. It could
-  -- also escape a `setRemaining`, which only restricts costs that are booked after it. Only a wrong
-  -- clock can put a latest start more than a window ahead.
+  -- The estimate was booked at the call's latest start, which may still be ahead. If the extra cost
+  -- were booked before that time, it would leave the window before the estimate, and could escape a
+  -- `setRemaining`, which only restricts later costs. Only a wrong clock can put a latest start
+  -- more than a window ahead.
   local estimateAt = math.min(tonumber(latestStart), rate.now + rate.windowMs)
   -- `now` is rounded down, so a cost that is booked at `now` would count for less than a window.
   local at = math.max(rate.now + 1, estimateAt)

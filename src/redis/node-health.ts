@@ -113,7 +113,8 @@ export class NodeHealth {
 
   /** Notes an error, from the server or from the client. */
   failed(error: NodeError): void {
-    // `NOSCRIPT` explains no later delay, because a call that is still wanted is sent again.
+    // Callers that time out are told the latest error reply as the probable cause. `NOSCRIPT` is
+    // never the cause, because the call is then sent again with its script.
     if (error.replyCode !== undefined && error.replyCode !== 'NOSCRIPT') this.#errorReply = error;
     if (showsService(error)) {
       this.served(this.#clock.now());

@@ -10,7 +10,10 @@ import {withOwnConnection} from './own-connection.js';
 /** With this `COUNT`, one step blocks a server for well below a millisecond. */
 const KEYS_PER_STEP = '500';
 
-/** Even with only two shards, the chance that one shard has all these keys is 2 to the -32. */
+/**
+ * How many random keys are read to find out whether the server is one shard of a Cluster. Even with
+ * only two shards, the chance that our shard has all these keys is 2 to the -32.
+ */
 const SAMPLES = 32;
 
 /** The clients whose server has passed `checkScan`. */
@@ -41,7 +44,7 @@ async function checkHasScan(connection: OwnConnection): Promise<void> {
   try {
     await connection.send('SCAN', ['0', 'COUNT', '1']);
   } catch (cause) {
-    // An error reply comes from a server, and the scan itself will report it.
+    // After an error reply the connection is still open, and the scan itself will report the error.
     if (explain(cause) !== undefined) return;
     const message =
       'the connection closed at the command SCAN, which proxies such as twemproxy do not support';

@@ -211,7 +211,8 @@ export class VirtualClock implements Clocks, Disposable {
     return new Promise((resolve) => {
       nextTurn(resolve);
       // Node.js runs that next task and its promise callbacks between these two immediates, and
-      // serves real sockets only afterwards. The timers of a real client must not get an owner.
+      // serves real sockets only afterwards. A real client may set a timer when its socket has
+      // data, and that timer must not inherit the owner of the task.
       nextTurn(() => (this.#owner = undefined));
     });
   }
