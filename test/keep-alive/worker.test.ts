@@ -61,13 +61,13 @@ describe('a lock that a worker thread extends', () => {
   for (const layout of [threeNodes, cluster]) {
     it(`is held while the event loop is blocked for longer than its TTL, on ${layout.name}`, async () => {
       const servers = await layout.get();
-      await using locker = new Locker(servers.connect(), {ttlMs: 600, keepAlive: 'worker'});
+      await using locker = new Locker(servers.connect(), {ttlMs: 2000, keepAlive: 'worker'});
       const name = newName();
       const lock = await locker.acquire(name);
       using contender = new Contender({place: servers.place, name});
       await contender.waits();
 
-      block(1500);
+      block(5000);
       const {isHeld} = lock;
       const heldUntil = Date.now();
       const isReleased = await lock.release();
