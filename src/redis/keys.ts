@@ -79,6 +79,12 @@ export const resultKey = (lockKey: string): string => beside(lockKey, RESULT);
 /** The key of the value that the holder of a lock has announced. */
 export const valueKey = (lockKey: string): string => beside(lockKey, VALUE);
 
+/**
+ * Returns a random key with which a probe finds out where a server or proxy puts keys. It begins
+ * like a real key, so that the same permissions cover it.
+ */
+export const newProbeKey = (stem: string): string => `${stem}:probe:${crypto.randomUUID()}`;
+
 /** Returns a key in the same hash slot as `key`. Different keys get different results. */
 function beside(key: string, suffix: string): string {
   if (!hasTag(key)) return `{${key}}${suffix}`;

@@ -17,7 +17,7 @@
 
 import {NodeError} from '../errors.js';
 import type {AdaptedClient} from './client.js';
-import {hashTagOf} from './keys.js';
+import {hashTagOf, newProbeKey} from './keys.js';
 import type {Script} from './script.js';
 import {probe} from './scripts.generated.js';
 
@@ -47,7 +47,7 @@ const MARKER_TTL_MS = 4000;
  */
 const PAUSE_MS = 1000;
 
-/** Keys of a probe begin like a real key, so that the same permissions cover them. */
+/** The keys of a probe begin with at most this many characters of a real key. */
 const MAX_STEM_LENGTH = 256;
 
 /** How servers and proxies that do check the keys of a script refuse it. */
@@ -158,15 +158,15 @@ export class Placement {
 
   /** Resolves to whether random keys that begin with `stem` all lead to the same server. */
   async #isOneServer(stem: string): Promise<boolean> {
-    const newKey = (): string => `${stem}:probe:${crypto.randomUUID()}`;
-    const marker = newKey();
+    const marker = newProbeKey(stem);
     const run = async (firstKey: string, action: string): Promise<boolean> => {
       const [isThere] = await this.#run(probe, [firstKey, marker], [action, String(MARKER_TTL_MS)]);
       return Number(isThere) === 1;
     };
 
     await run(marker, 'write');
-    const isTogether = await Promise.all(Array.from({length: SAMPLES}, () => run(newKey(), 'read')))
+    const reads = Array.from({length: SAMPLES}, () => run(newProbeKey(stem), 'read'));
+    const isTogether = await Promise.all(reads)
       .then((found) => found.every(Boolean))
       .catch((error: unknown) => {
         if (error instanceof NodeError && KEYS_APART.test(error.message)) return false;

@@ -5,6 +5,7 @@ import {
   type RedisClient,
 } from './client.js';
 import {explain} from './explain.js';
+import {hashTagOf, newProbeKey} from './keys.js';
 import {withOwnConnection} from './own-connection.js';
 
 /** With this `COUNT`, one step blocks a server for well below a millisecond. */
@@ -16,8 +17,14 @@ const KEYS_PER_STEP = '500';
  */
 const SAMPLES = 32;
 
-/** The clients whose server has passed `checkScan`. */
-const checked = new WeakSet<AdaptedClient>();
+/** The scope of a prefix without a hash tag, whose keys can be in any hash slot. */
+const ALL_SLOTS = Symbol('all slots');
+
+/**
+ * For each client, the scope of the latest prefix that has passed `checkScan`: its hash tag, or
+ * `ALL_SLOTS`. A shard of a Cluster passes for its own hash tags, which proves nothing for others.
+ */
+const checkedScopes = new WeakMap<AdaptedClient, string | typeof ALL_SLOTS>();
 
 /**
  * Throws if a scan with this client would not find all keys that begin with `prefix`. The check
@@ -31,12 +38,17 @@ export async function checkScan(
   timeoutMs: number,
 ): Promise<void> {
   const isClientOfOneServer = client.isCluster !== true && client.leaving === undefined;
-  if (!isClientOfOneServer || checked.has(client)) return;
+  if (!isClientOfOneServer) return;
+
+  const tag = hashTagOf(prefix);
+  const scope = tag === prefix ? ALL_SLOTS : tag;
+  const checkedScope = checkedScopes.get(client);
+  if (checkedScope === ALL_SLOTS || checkedScope === scope) return;
 
   await withOwnConnection(client, '', timeoutMs, (connection) =>
     Promise.all([checkHasScan(connection), checkHasAllKeys(connection, prefix)]),
   );
-  checked.add(client);
+  checkedScopes.set(client, scope);
 }
 
 /** Throws if the server closes the connection at `SCAN`, as twemproxy does. */
@@ -58,9 +70,7 @@ async function checkHasAllKeys(connection: OwnConnection, prefix: string): Promi
     connection.send('GET', [key]).catch((error: unknown) => {
       if (explain(error)?.replyCode === 'MOVED') throw error;
     });
-  await Promise.all(
-    Array.from({length: SAMPLES}, () => read(`${prefix}:probe:${crypto.randomUUID()}`)),
-  );
+  await Promise.all(Array.from({length: SAMPLES}, () => read(newProbeKey(prefix))));
 }
 
 /** Scans several servers, and removes the prefix that the client puts before each key. */

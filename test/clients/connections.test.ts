@@ -435,6 +435,35 @@ describe('a client that can never run a script', () => {
     expect(error).to.be.a('string').that.includes('`new Cluster()`');
   });
 
+  it('lists the locks of a hash tag on its own server of a Cluster, but still refuses other lists', async () => {
+    const {place} = await cluster.get();
+    const client = new Redis(at(place.urls, 0));
+    await using locker = new Locker(client);
+    const isHere = (tag: string): Promise<boolean> =>
+      client.exists(tag).then(
+        () => true,
+        () => false,
+      );
+    const tags = Array.from({length: 100}, () => `{${newName()}}`);
+    const areHere = await Promise.all(tags.map((tag) => isHere(tag)));
+    const [ownTag, otherTag] = [at(tags, areHere.indexOf(true)), at(tags, areHere.indexOf(false))];
+    const firstOf = (prefix: string): Promise<string> =>
+      locker
+        .list({prefix})
+        [Symbol.asyncIterator]()
+        .next()
+        .then(({value}) => String(value?.resource), String);
+
+    const lock = await locker.acquire(`${ownTag}:order`);
+    const listed = [await firstOf(ownTag), await firstOf(otherTag), await firstOf(newName())];
+    await lock.release();
+    client.disconnect();
+
+    expect(listed[0]).to.equal(`${ownTag}:order`);
+    expect(listed[1]).to.include('`new Cluster()`');
+    expect(listed[2]).to.include('`new Cluster()`');
+  });
+
   it('fails at once when the server does not have a command', async () => {
     await using limited = await startRedis({args: ['--rename-command', 'TIME', '']});
     const client = new Redis(limited.url);
