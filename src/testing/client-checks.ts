@@ -18,7 +18,7 @@ export interface ClientCheckOptions<Client extends SupportedClient = SupportedCl
 export interface ClientCheck {
   /** The behavior that is checked, worded as the title of a test. */
   readonly name: string;
-  /** Runs the check, which takes up to 5 seconds. Rejects if the client fails it. */
+  /** Runs the check, which normally takes less than 5 seconds. Rejects if the client fails it. */
   readonly run: () => Promise<void>;
 }
 
@@ -38,7 +38,9 @@ const MAX_HANDOVER_MS = 200;
 // A lock with this TTL expires during a check, unless its renewal works.
 const TTL_MS = 2000;
 
-const PAUSE_MS = 700;
+// How long the server is paused. On a busy machine, the first pause can be over before the check has
+// sent its request. The check is then repeated with the second pause.
+const PAUSES_MS = [700, 3000];
 
 let names = 0;
 
@@ -163,14 +165,19 @@ export function clientChecks<Client extends SupportedClient>(
     }),
 
     check('reports a server that does not reply, and leaves no lock behind', async (pair) => {
-      const name = newName();
       await pair.one.using(newName(), () => {});
-      const impatient = new Locker(pair.client, {nodeTimeoutMs: 100});
-      await send('CLIENT', 'PAUSE', String(PAUSE_MS));
-      await assert.rejects(impatient.tryAcquire(name), QuorumError);
-      await impatient.close();
-      const lock = await pair.other.acquire(name, {timeoutMs: 3 * PAUSE_MS});
-      await lock.release();
+      for (const pauseMs of PAUSES_MS) {
+        const name = newName();
+        const impatient = new Locker(pair.client, {nodeTimeoutMs: 100});
+        await send('CLIENT', 'PAUSE', String(pauseMs));
+        const outcome = await impatient.tryAcquire(name).catch((error: unknown) => error);
+        await impatient.close();
+        await pair.other.using(name, {timeoutMs: 3 * pauseMs}, () => {});
+
+        if (outcome instanceof QuorumError) return;
+        if (outcome instanceof Error) throw outcome;
+      }
+      assert.fail('no QuorumError while the server was paused');
     }),
 
     check('keeps a lock when all connections break, and acquires others', async ({one, other}) => {
