@@ -13,7 +13,9 @@ import {until} from '../support/until.js';
 import {underLoad} from './support/load.js';
 import {PlannedGroup} from './support/planned-group.js';
 
-const TTL_MS = 3000;
+// The shortest TTL that docs/production.md allows for planned fail-overs. Renewals can fail for about
+// two seconds, until a replica follows the new master, and a third of the TTL may be gone by then.
+const TTL_MS = 5000;
 const SILENCE_MS = 5000;
 
 describe('a planned fail-over under load', () => {
@@ -137,7 +139,7 @@ describe('a planned fail-over', () => {
         if ((await other.tryAcquire(name)) !== undefined) taken.push(name);
       }
       return performance.now() - startedAt > 1.5 * TTL_MS;
-    });
+    }, 3 * TTL_MS);
     const releases = await Promise.all(locks.map((lock) => lock.release()));
     await Promise.all(lockers.map((locker) => locker.close()));
     for (const redis of [sentinel, ...replicas]) redis.disconnect();
