@@ -5,6 +5,7 @@ import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
 import {oneNode, threeNodes, type Topology} from '../support/topologies.js';
 import {rejectionOf} from '../support/rejection.js';
+import {untilSubscribed} from '../support/subscribed.js';
 import {until} from '../support/until.js';
 import {built, releases, TODAY} from './support/releases.js';
 import {load, type Version} from './support/version.js';
@@ -69,8 +70,8 @@ for (const release of releases.filter(({promises}) => promises.includes('stored 
         it('a lock that is released by force', async () => {
           const name = newName();
           const held = await first.acquire(name);
-          // Only then it can be notified.
-          await until(async () => (await subscribers(topology, held.token)) > 0);
+          // The holder can be notified only when its locker has subscribed.
+          await untilSubscribed(topology, held);
 
           expect(await second.forceRelease(name)).to.equal(true);
           await until(() => held.signal.aborted);
@@ -215,12 +216,4 @@ for (const release of releases.filter(({promises}) => promises.includes('stored 
       });
     }
   }
-}
-
-/** How many connections listen to the channel of the process that has a token. */
-async function subscribers({direct}: Topology, token: string): Promise<number> {
-  const counts = await Promise.all(
-    direct.map((redis) => redis.pubsub('NUMSUB', `holdfast:${token.slice(0, 12)}`)),
-  );
-  return Math.min(...counts.map(([, count]) => Number(count)));
 }
