@@ -447,12 +447,10 @@ describe('a client that can never run a script', () => {
     const tags = Array.from({length: 100}, () => `{${newName()}}`);
     const areHere = await Promise.all(tags.map((tag) => isHere(tag)));
     const [ownTag, otherTag] = [at(tags, areHere.indexOf(true)), at(tags, areHere.indexOf(false))];
-    const firstOf = (prefix: string): Promise<string> =>
-      locker
-        .list({prefix})
-        [Symbol.asyncIterator]()
-        .next()
-        .then(({value}) => String(value?.resource), String);
+    const firstOf = (prefix: string): Promise<string> => {
+      const listing = locker.list({prefix})[Symbol.asyncIterator]();
+      return listing.next().then(({value}) => String(value?.resource), String);
+    };
 
     const lock = await locker.acquire(`${ownTag}:order`);
     const listed = [await firstOf(ownTag), await firstOf(otherTag), await firstOf(newName())];
