@@ -28,10 +28,12 @@
 -- Returns  {now, epoch, generation, windowMs, remaining, resetAfterMs, toleranceMs,
 --          firstToleranceMs, waitMs…}. `remaining` is how much of the limit was unused before
 --          these calls. The first call gets `firstToleranceMs`, because its reservation may have a
---          smaller tolerance. There is a waitMs for each call that the script got to, negative if
---          it exceeds the call's maximum wait. The whole reply is empty if the request names an
---          outdated epoch. Redis has then lost its counts, and the process reports its recent calls
---          again (src/rate-limit/ledger.ts)
+--          smaller tolerance.
+--          Each waitMs is the time until the start of one call, in the order of the calls. The list
+--          ends at the latest with the call that gets the reservation. If a call would have to wait
+--          longer than its maximum wait, the call is refused, and its waitMs has a minus sign.
+--          The whole reply is empty if the request names an outdated epoch. Redis has then lost its
+--          counts, and the process reports its recent calls again (src/rate-limit/ledger.ts)
 -- @include rate-limit/reservations
 
 -- A `tail` is computed anew after this time, because earlier versions do not update it.

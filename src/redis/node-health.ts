@@ -113,8 +113,8 @@ export class NodeHealth {
 
   /** Notes an error, from the server or from the client. */
   failed(error: NodeError): void {
-    // Callers that time out are told the latest error reply as the probable cause. `NOSCRIPT` is
-    // never the cause, because the call is then sent again with its script.
+    // When a caller times out, its error names the latest error reply as the probable cause.
+    // `NOSCRIPT` is never the cause, because the call is then sent again with its script.
     if (error.replyCode !== undefined && error.replyCode !== 'NOSCRIPT') this.#errorReply = error;
     if (showsService(error)) {
       this.served(this.#clock.now());

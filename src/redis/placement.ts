@@ -47,7 +47,10 @@ const MARKER_TTL_MS = 4000;
  */
 const PAUSE_MS = 1000;
 
-/** The keys of a probe begin with at most this many characters of a real key. */
+/**
+ * The keys of a probe begin with at most this many characters of a real key. A name can have 1 MiB,
+ * and a probe sends more than a hundred keys.
+ */
 const MAX_STEM_LENGTH = 256;
 
 /** How servers and proxies that do check the keys of a script refuse it. */
