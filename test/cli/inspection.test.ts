@@ -450,6 +450,14 @@ describe('holdfast who, list and release', function () {
     expect(one.stderr).to.contain('ends with a line break');
   });
 
+  it('warns of a setting that makes locks unsafe, even with --quiet', async () => {
+    await using server = await startRedis();
+    const one = holdfast([`${server.url}/1`, `${server.url}/2`], ['run', 'x', '-q', '--', 'true']);
+
+    expect(await one.ended).to.equal(EXIT.usage);
+    expect(one.stderr).to.contain('Nodes 0 and 1 are the same server');
+  });
+
   it('lists and releases what too few nodes have for it to be held', async () => {
     const {place, direct} = await at(layouts, 1).get();
     const name = newName();

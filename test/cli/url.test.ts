@@ -1,7 +1,7 @@
 import {expect} from 'chai';
 import * as fc from 'fast-check';
 
-import {nodesOf} from '#internal/cli/redis/nodes.js';
+import {nodesOf, warningsOfDefaultUrl} from '#internal/cli/redis/nodes.js';
 import {parseRedisUrl} from '#internal/cli/redis/url.js';
 
 /** Returns all that may be printed about the URLs of a variable. */
@@ -205,10 +205,14 @@ describe('a parameter of a URL', () => {
       'tls[rejectUnauthorized]=false',
       'timeout=5;ssl=true',
       'timeout=5&amp;ssl=true',
+      'scheme=tls',
+      'protocol=rediss',
+      'timeout=5;transport=SSL',
     ],
     'may concern the database': ['database=2', 'DB=2', 'defaultDatabase=2'],
     'may concern the prefix': ['prefix=a', 'key_prefix=a', 'keyprefix=a', 'namespace=a'],
     'may concern which server': ['port=6380', 'addr=other:6379', 'sentinelMasterId=main'],
+    'may concern who confirms': ['replicas=1', 'quorum=3'],
     'contradicts itself': ['db=2', 'tls=true&ssl=false', 'keyPrefix=a&keyPrefix=b'],
   };
   for (const [why, queries] of Object.entries(refused)) {
@@ -249,12 +253,14 @@ describe('the nodes of a command', () => {
 
   it('are the default with a warning if a variable is set but blank', () => {
     for (const REDIS_URL of ['', '\r', '""']) {
-      expect(nodesOf({}, {REDIS_URL})[0]?.warnings).to.deep.equal([
+      expect(addressesOf({REDIS_URL})).to.deep.equal(['redis://127.0.0.1:6379']);
+      expect(warningsOfDefaultUrl({}, {REDIS_URL})).to.deep.equal([
         'REDIS_URL is set but blank, so the default redis://127.0.0.1:6379 is used',
       ]);
     }
-    expect(nodesOf({}, {})[0]?.warnings).to.deep.equal([]);
-    expect(nodesOf({}, {REDIS_URLS: '', REDIS_URL: 'a:1'})[0]?.warnings).to.deep.equal([]);
+    expect(warningsOfDefaultUrl({}, {})).to.deep.equal([]);
+    expect(warningsOfDefaultUrl({}, {REDIS_URLS: '', REDIS_URL: 'a:1'})).to.deep.equal([]);
+    expect(warningsOfDefaultUrl({redis: ['a:1']}, {REDIS_URL: ''})).to.deep.equal([]);
   });
 
   it('can have a separator after the last server', () => {

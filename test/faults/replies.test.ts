@@ -1,12 +1,14 @@
 import {expect} from 'chai';
-import {Locker, LockTimeoutError, QuorumError} from 'holdfast';
+import {Locker, LockTimeoutError, QuorumError, type RedisClient} from 'holdfast';
 import type {Redis} from 'ioredis';
 import {setTimeout as pass} from 'node:timers/promises';
 
+import {Deferred} from '../support/deferred.js';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import {newName} from '../support/names.js';
 import {at, keyOf, Nodes, queueKeyOf} from '../support/nodes.js';
+import {nextWarning} from '../support/warning.js';
 
 const codesOf = (error: unknown): (string | undefined)[] => {
   if (!(error instanceof QuorumError)) throw new Error('Expected a QuorumError', {cause: error});
@@ -191,5 +193,19 @@ describe('a locker', () => {
       expect(String(error)).to.include('`nodes`');
     }
     await until(async () => (await nodes.count(keyOf(name))) === 0, 2000);
+  });
+
+  it('warns when a node turns out to be the same server as another after the lock was granted', async () => {
+    const granted = new Deferred<void>();
+    const late: RedisClient = {
+      send: (command, args) => granted.promise.then(() => nodes.redis(0).call(command, args)),
+    };
+    await using own = new Locker([nodes.redis(0), nodes.redis(1), late], {nodeTimeoutMs: 2000});
+    await own.acquire(newName());
+
+    const warning = nextWarning();
+    granted.resolve();
+
+    expect(String(await warning)).to.include('Nodes 0 and 2 are the same server');
   });
 });

@@ -37,7 +37,7 @@ export const RUNNING_HELP = `  --ttl <time>           how long the lock stays he
   --shell                run the command in a shell; quote it as one argument
   --foreground           let the command use the terminal, for example to ask
                          for a password
-  -q, --quiet            print only errors
+  -q, --quiet            print only errors, and warnings about unsafe settings
 
 A <time> needs a unit, as in 500ms, 10s, 1.5m or 2h.`;
 

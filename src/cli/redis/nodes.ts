@@ -33,7 +33,7 @@ export function nodesOf(
   {redis = [], cluster}: ConnectionValues,
   env: Environment,
 ): readonly RedisUrl[] {
-  const urls = redis.length > 0 ? parseLists(redis) : urlsWithoutOption(env);
+  const urls = parseLists(redis.length > 0 ? redis : [urlsInEnvironment(env) ?? DEFAULT_URL]);
 
   const addresses = urls.map(({address}) => address);
   const repeated = addresses.find((address, index) => addresses.indexOf(address) < index);
@@ -46,22 +46,22 @@ export function nodesOf(
 export const urlsInEnvironment = (env: Environment): string | undefined =>
   VARIABLES.map((name) => env[name] ?? '').find((value) => unwrapped(value) !== '');
 
-const parseLists = (lists: readonly string[]): readonly RedisUrl[] =>
-  lists.flatMap(splitList).map(parseRedisUrl);
-
 /**
- * Returns the URLs in the environment variables, or else the default URL. If a variable is set but
- * blank, the user probably meant another Redis, so the default URL comes with a warning.
+ * Returns a warning for each variable that is set but blank, if `nodesOf` then uses the default URL.
+ * The user has probably meant another Redis.
  */
-function urlsWithoutOption(env: Environment): readonly RedisUrl[] {
-  const list = urlsInEnvironment(env);
-  if (list !== undefined) return parseLists([list]);
-
-  const warnings = VARIABLES.filter((name) => env[name] !== undefined).map(
+export function warningsOfDefaultUrl(
+  {redis = []}: ConnectionValues,
+  env: Environment,
+): readonly string[] {
+  if (redis.length > 0 || urlsInEnvironment(env) !== undefined) return [];
+  return VARIABLES.filter((name) => env[name] !== undefined).map(
     (name) => `${name.trim()} is set but blank, so the default ${DEFAULT_URL} is used`,
   );
-  return [{...parseRedisUrl(DEFAULT_URL), warnings}];
 }
+
+const parseLists = (lists: readonly string[]): readonly RedisUrl[] =>
+  lists.flatMap(splitList).map(parseRedisUrl);
 
 function splitList(list: string): readonly string[] {
   return unwrapped(list)

@@ -59,7 +59,15 @@ const IMPORTANT = [
     names: /^(?:hosts?|port|path|addrs?|address|socket|sentinels?)$|master|cluster/,
     advice: 'Name the server before the "?". For a Cluster, use --cluster',
   },
+  {
+    subject: 'who confirms a lock',
+    names: /^(?:replicas|quorum)$/,
+    advice: 'Use --replicas. With several URLs, the quorum is always the majority',
+  },
 ];
+
+/** Values that ask for TLS whatever their parameter is called, as in `?scheme=tls`. */
+const TLS_VALUE = /=(?:tls|ssl|rediss|valkeys)(?:$|[;,? ])/i;
 
 /**
  * Combines the parameters of a URL with what the rest of the URL says.
@@ -129,6 +137,7 @@ function warnOrRefuse([name, value]: Parameter, mayQuote: boolean): string {
 
   // After a wrong separator, as in `?timeout=5;ssl=true`, a value contains further parameters.
   const names = [name, ...(value.match(/(?<=[;,? ])[\w.-]+(?==)/g) ?? [])];
+  if (TLS_VALUE.test(`${name}=${value}`)) names.push('tls');
   const words = names.map((each) => each.toLowerCase().replaceAll(/[^a-z]/g, ''));
   const important = IMPORTANT.find((each) => words.some((word) => each.names.test(word)));
   if (important === undefined) return `Ignoring ${title} of the URL, which is not supported`;

@@ -5,8 +5,14 @@ import {createReporter} from '../reporter.js';
 import {connect} from './connect.js';
 import type {Connection} from './connection.js';
 import {loadClient} from './load-client.js';
-import {nodesOf} from './nodes.js';
+import {nodesOf, warningsOfDefaultUrl} from './nodes.js';
 import {storedNames, type FindStored} from './stored-names.js';
+
+/**
+ * The codes of warnings about a name or a setting with which a lock may exclude nobody. Even
+ * `--quiet` must not hide them.
+ */
+const WRONG_SETUP: ReadonlySet<string> = new Set(['HOLDFAST_NAME', 'HOLDFAST_CLIENT']);
 
 /**
  * Connects to the Redis that the options or the environment name, calls `use` with a locker, and
@@ -29,11 +35,11 @@ export async function withLocker(
   const report = createReporter(context, values.quiet);
   const urls = nodesOf(values, context.env);
   for (const warning of new Set(urls.flatMap(({warnings}) => warnings))) report.info(warning);
+  for (const warning of warningsOfDefaultUrl(values, context.env)) report.error(warning);
 
   const createConnection = await loadClient();
-  const onWarning = ({message, code}: Error & {readonly code?: string}): void => {
-    // A wrong name means that the lock excludes nobody, which even `--quiet` must not hide.
-    if (code === 'HOLDFAST_NAME') report.error(message);
+  const onWarning = ({message, code = ''}: Error & {readonly code?: string}): void => {
+    if (WRONG_SETUP.has(code)) report.error(message);
     else report.info(message);
   };
   process.on('warning', onWarning);
