@@ -3,7 +3,7 @@
 // nodes.
 
 import type {LockInfo, Locker} from '../index.js';
-import {MAX_PERMITS, permitsName, semaphoreOf} from '../redis/keys.js';
+import {hashTagOf, MAX_PERMITS, permitsName, semaphoreOf} from '../redis/keys.js';
 import type {FindStored} from './redis/stored-names.js';
 
 /** Whether any node has the lock, even if too few nodes have it for the lock to count as held. */
@@ -40,9 +40,10 @@ export async function* allHeld(
   signal?: AbortSignal,
 ): AsyncGenerator<LockInfo, void, undefined> {
   yield* locker.list({prefix, signal});
-  if (prefix === undefined || prefix === '') return;
 
-  // The scan above misses the semaphore `api`, whose lock is called `{api}:permits`.
+  // The scan above misses the semaphore `api`, whose lock is called `{api}:permits`. A name that has
+  // a hash tag gets no further braces, so its semaphore has been found.
+  if (prefix === undefined || prefix === '' || hashTagOf(prefix) !== prefix) return;
   for await (const info of locker.list({prefix: `{${prefix}`, signal})) {
     if (semaphoreOf(info.resource)?.startsWith(prefix) === true) yield info;
   }

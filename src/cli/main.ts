@@ -1,7 +1,6 @@
 import {readFileSync} from 'node:fs';
 
 import {HoldfastError, LockLostError, LockTimeoutError, NodeError, QuorumError} from '../index.js';
-import {USE_CLUSTER_CLIENT} from '../redis/explain.js';
 import {parse} from './arguments.js';
 import type {Command, Context} from './command.js';
 import {demo} from './commands/demo.js';
@@ -12,6 +11,7 @@ import {release} from './commands/release.js';
 import {run} from './commands/run.js';
 import {who} from './commands/who.js';
 import {CliError, EXIT, usageError} from './exit.js';
+import {withCommandLineAdvice} from './redis/hints.js';
 import {createReporter} from './reporter.js';
 
 /** All commands, in the order of the help. */
@@ -106,8 +106,7 @@ export function failureOf(error: unknown): {readonly code: number; readonly mess
   const {message, stack = message} = error;
   if (error instanceof CliError) return {code: error.exitCode, message};
   if (error instanceof QuorumError || error instanceof NodeError) {
-    const withFlag = message.replaceAll(USE_CLUSTER_CLIENT, 'so add --cluster');
-    return {code: EXIT.unavailable, message: withFlag};
+    return {code: EXIT.unavailable, message: withCommandLineAdvice(message)};
   }
   if (error instanceof LockTimeoutError) return {code: EXIT.busy, message};
   if (error instanceof LockLostError) return {code: EXIT.lost, message};

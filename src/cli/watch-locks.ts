@@ -5,6 +5,7 @@ import {printable} from '../common/printable.js';
 import type {Context} from './command.js';
 import {allHeld} from './held.js';
 import {ageText, nameCell, holderText, waitersText} from './lock-text.js';
+import {withCommandLineAdvice} from './redis/hints.js';
 import {byName, table} from './table.js';
 
 const REFRESH_MS = 1000;
@@ -24,7 +25,7 @@ export async function watchLocks(
   for (;;) {
     const lines = await linesOf(locker, prefix, ended).catch((error: unknown) => {
       // Show the error in place of the table and keep watching, because Redis may be back soon.
-      if (error instanceof QuorumError) return [printable(error.message)];
+      if (error instanceof QuorumError) return [printable(withCommandLineAdvice(error.message))];
       throw error;
     });
     stdout.write(stdout.isTTY === true ? redrawn(lines, stdout) : `${lines.join('\n')}\n\n`);

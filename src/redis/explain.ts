@@ -24,7 +24,7 @@ const REPLICA: Meaning = {
 
 const UNKNOWN_COMMAND = 'unknown command';
 
-/** The end of the advice for `MOVED`, which the command line replaces by advice of its own. */
+/** The end of the advice for a Cluster, which the command line replaces by advice of its own. */
 export const USE_CLUSTER_CLIENT = 'which needs a Cluster client, such as `new Cluster()`';
 
 /** What the errors of a server mean, by their first word. */
@@ -39,7 +39,10 @@ const MEANINGS: Readonly<Record<string, Meaning>> = {
 
   BUSY: {advice: 'a script blocks the server; SCRIPT KILL ends it', isOutOfService: true},
 
-  CROSSSLOT: {consequence: 'throw'},
+  CROSSSLOT: {
+    consequence: 'throw',
+    advice: `behind a proxy, move the \`keyPrefix\` of the client to the locker. Otherwise the server belongs to a Cluster, ${USE_CLUSTER_CLIENT}`,
+  },
   FENCE: {consequence: 'throw'},
   MOVED: {
     consequence: 'throw',

@@ -6,6 +6,8 @@
 //   script a, script b, WAIT ──── replies ──▶ script c, script d, WAIT ──── replies ──▶ …
 
 import type {Master, OwnConnection} from './client.js';
+import {explain} from './explain.js';
+import {hideCommand} from './hide-command.js';
 
 /** How many replicas must confirm what a lock needs, and within what time. */
 export interface Replication {
@@ -29,6 +31,8 @@ export class ReplicatedConnection {
   #failure: unknown;
   /** Whether the latest `WAIT` was successful. */
   #isConfirmed = false;
+  /** Whether the server has replied to a `WAIT`, and so knows that command. */
+  #knowsWait = false;
   /**
    * The `WAIT` of this turn. Resolves to an error if too few replicas confirm, else to undefined.
    */
@@ -80,7 +84,9 @@ export class ReplicatedConnection {
   async #sendReplicated(command: string, args: string[]): Promise<unknown> {
     this.#confirming ??= this.#confirm();
     const confirming = this.#confirming;
-    const reply = await this.#send(command, args);
+    const reply = await this.#send(command, args).catch((error: unknown) => {
+      throw this.#withProxyAdvice(error);
+    });
     const replies: readonly unknown[] = Array.isArray(reply) ? reply : [reply];
     const isGranted = replies.some(isYes);
     // A script that has refused the lock has written nothing, so it normally needs no confirmation.
@@ -103,15 +109,27 @@ export class ReplicatedConnection {
     const {replicas, timeoutMs} = this.#replication;
     try {
       const count = Number(await this.#send('WAIT', [String(replicas), String(timeoutMs)]));
+      this.#knowsWait = true;
       this.#isConfirmed = count >= replicas;
       return this.#isConfirmed
         ? undefined
         : new Error(`${count} of ${replicas} replicas confirmed in ${timeoutMs} ms`);
     } catch (error) {
-      return error;
+      return this.#withProxyAdvice(error);
     } finally {
       this.#unblock();
     }
+  }
+
+  /** Adds advice to an error if the server has closed the connection at its first `WAIT`. */
+  #withProxyAdvice(error: unknown): unknown {
+    const isClosedByServer = this.#failure === undefined && explain(error) === undefined;
+    if (this.#knowsWait || !isClosedByServer) return error;
+
+    hideCommand(error);
+    const message =
+      'the connection closed at the command WAIT. If this Redis is a proxy such as twemproxy, remove the option `replicas`';
+    return new Error(message, {cause: error});
   }
 
   async #send(command: string, args: string[]): Promise<unknown> {

@@ -1,4 +1,5 @@
 import {expect} from 'chai';
+import {Locker} from 'holdfast';
 import {execFile} from 'node:child_process';
 import {mkdtemp, rename, rm} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
@@ -6,13 +7,16 @@ import {join} from 'node:path';
 import {promisify} from 'node:util';
 
 import {newName} from '../support/names.js';
+import {at} from '../support/nodes.js';
 import {freePort} from '../support/servers/free-port.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedisNodes} from '../support/servers/start-redis-nodes.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {startTwemproxy, type Twemproxy} from '../support/servers/start-twemproxy.js';
+import {slotOf} from '../support/slot-of.js';
 import {cluster} from '../support/topologies.js';
+import {until} from '../support/until.js';
 import {copyBeside, holdfast, type Copy} from './support/holdfast.js';
 
 const PACKAGES = ['ioredis', 'redis', 'redis5', 'iovalkey'];
@@ -33,8 +37,9 @@ describe(`the command line with each of ${PACKAGES.join(', ')}`, function () {
 
   after(() => Promise.all(copies.map((copy) => copy[Symbol.asyncDispose]())));
 
-  async function expectAdvice(url: string, advice: string): Promise<void> {
-    const all = copies.map(({folder}) => holdfast([url], ['who', 'x'], {}, folder));
+  async function expectAdvice(url: string, advice: string, packages = PACKAGES): Promise<void> {
+    const folders = packages.map((name) => at(copies, PACKAGES.indexOf(name)).folder);
+    const all = folders.map((folder) => holdfast([url], ['who', 'x'], {}, folder));
     for (const one of all) {
       expect(await one.ended, one.stderr).to.equal(69);
       expect(one.stderr).to.contain(advice).and.not.contain('secret');
@@ -74,6 +79,9 @@ describe(`the command line with each of ${PACKAGES.join(', ')}`, function () {
         await expectEnd(['limit', name], 1, 'No calls are counted');
         await expectEnd(['list'], 69, 'twemproxy');
       });
+
+      it(`says that --replicas needs a command that the proxy lacks (${client})`, () =>
+        expectEnd(['run', newName(), '--replicas', '1', '--', 'true'], 69, 'WAIT'));
     }
 
     it('says that --cluster is wrong', async () => {
@@ -82,6 +90,24 @@ describe(`the command line with each of ${PACKAGES.join(', ')}`, function () {
       expect(await one.ended, one.stderr).to.equal(69);
       expect(one.stderr).to.contain('remove --cluster');
     });
+  });
+
+  it('lists the locks and semaphores of a hash tag on the one server of a Cluster that has them', async () => {
+    const topology = await cluster.get();
+    // The locks of most semaphores begin with one more brace, which leads to another server here.
+    const tags = Array.from({length: 200}, (_, length) => `{${newName('x'.repeat(length))}}`);
+    const tag = tags.find((each) => slotOf(`{${each}`) - slotOf(each) > 8192) ?? expect.fail();
+    await using locker = new Locker(topology.connect());
+    await locker.acquire(`${tag}:order`);
+    await locker.semaphore(`${tag}:api`, {permits: 2}).acquire();
+
+    const all = topology.place.urls.map((url) => holdfast([url], ['list', '--prefix', tag]));
+    const codes = await Promise.all(all.map(({ended}) => ended));
+
+    expect(codes).to.include(0);
+    expect(at(all, codes.indexOf(0)).stdout)
+      .to.contain(`${tag}:order`)
+      .and.contain(`${tag}:api (semaphore)`);
   });
 
   describe('says what to change', () => {
@@ -122,6 +148,25 @@ describe(`the command line with each of ${PACKAGES.join(', ')}`, function () {
 
       expect(await one.ended, one.stderr).to.equal(69);
       expect(one.stderr).to.contain('add --cluster').and.not.contain('new Cluster');
+    });
+
+    it('if --cluster is missing, and the URL has a keyPrefix', async () => {
+      const {place} = await cluster.get();
+
+      await expectAdvice(`${at(place.urls, 0)}?keyPrefix=app:`, 'add --cluster', [
+        'ioredis',
+        'redis',
+      ]);
+    });
+
+    it('if --cluster is missing for `list --watch`', async () => {
+      const {place} = await cluster.get();
+
+      const one = holdfast(place.urls.slice(0, 1), ['list', '--watch']);
+      await until(() => one.stdout.includes('MOVED'), 30_000).finally(() => one.child.kill());
+      await one.ended;
+
+      expect(one.stdout).to.contain('add --cluster').and.not.contain('new Cluster');
     });
 
     it('if the Sentinels require a password', async () => {

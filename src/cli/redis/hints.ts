@@ -1,5 +1,6 @@
 // Advice for connection errors, if the message of the error does not say what to change.
 
+import {USE_CLUSTER_CLIENT} from '../../redis/explain.js';
 import {CLOSED, isOneServer} from './connection.js';
 import type {RedisUrl} from './url.js';
 
@@ -54,3 +55,7 @@ const HINTS: readonly Hint[] = [
 /** Returns what the user could change after this error of a connection, if anything is known. */
 export const hintFor = (url: RedisUrl, message: string): string | undefined =>
   HINTS.find(({error, appliesTo}) => error.test(message) && appliesTo(url))?.advice;
+
+/** Replaces the library's advice for programmers in a message by advice for the command line. */
+export const withCommandLineAdvice = (message: string): string =>
+  message.replaceAll(USE_CLUSTER_CLIENT, 'so add --cluster');
