@@ -27,16 +27,18 @@
 --          2. The calls that want a start time. Each has its cost and its maximum wait
 -- Returns  {now, epoch, generation, windowMs, remaining, resetAfterMs, toleranceMs,
 --          firstToleranceMs, waitMs…}. `remaining` is how much of the limit was unused before
---          these calls. The first call gets `firstToleranceMs`, because its reservation may have a
---          smaller tolerance.
---          Each waitMs is the time until the start of one call, in the order of the calls. The list
---          ends at the latest with the call that gets the reservation. If a call would have to wait
---          longer than its maximum wait, the call is refused, and its waitMs has a minus sign.
+--          these calls. The first call gets `firstToleranceMs`, because the reservation that it has
+--          from an earlier request may have a smaller tolerance.
+--          Each waitMs is the time until the start of one call, in the order of the calls. If a
+--          call would have to wait longer than its maximum wait, the call is refused, and its
+--          waitMs has a minus sign. The list ends early after the call that gets a reservation, or
+--          when the process has had its share of the limit.
 --          The whole reply is empty if the request names an outdated epoch. Redis has then lost its
 --          counts, and the process reports its recent calls again (src/rate-limit/ledger.ts)
 -- @include rate-limit/reservations
 
--- A `tail` is computed anew after this time, because earlier versions do not update it.
+-- A `tail` is computed anew after this time, because processes with an earlier version of holdfast
+-- change the hash without updating the `tail`.
 local TAIL_VALID_MS = 1000
 
 -- Of the final start times that are still to come, a process gets this part of the limit at a time,

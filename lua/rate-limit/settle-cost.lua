@@ -16,11 +16,11 @@ if validMs <= 0 then return {rate.now} end
 
 local function bookExtraCost()
   -- The estimate was booked at the call's latest start, which may still be ahead. The extra cost
-  -- must not be booked earlier, for two reasons. It would leave the window before the estimate. And
-  -- if it were booked before the time `saidAt` of an API's count, it would be taken for a part of
-  -- that count, and not be added to it.
+  -- must not be booked earlier, or it would leave the window before the estimate does. Also, only
+  -- costs that are booked after `api.saidAt` are added to an API's count. If the estimate is such a
+  -- cost, the extra cost has to be one too.
   --
-  -- The time is capped at one window from now, because only a wrong clock gives a later time.
+  -- `estimateAt` is capped at one window from now, because only a wrong clock gives a later time.
   local estimateAt = math.min(tonumber(latestStart), rate.now + rate.windowMs)
   -- `now` is rounded down, so a cost that is booked at `now` would count for less than a window.
   local at = math.max(rate.now + 1, estimateAt)

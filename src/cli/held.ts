@@ -41,8 +41,9 @@ export async function* allHeld(
 ): AsyncGenerator<LockInfo, void, undefined> {
   yield* locker.list({prefix, signal});
 
-  // The scan above misses the semaphore `api`, whose lock is called `{api}:permits`. A name that has
-  // a hash tag gets no further braces, so its semaphore has been found.
+  // Semaphores need a second scan, because their locks begin with a brace: the prefix "ap" does not
+  // match `{api}:permits`. A name with a hash tag gets no such brace, so one scan is enough for a
+  // prefix with a hash tag.
   if (prefix === undefined || prefix === '' || hashTagOf(prefix) !== prefix) return;
   for await (const info of locker.list({prefix: `{${prefix}`, signal})) {
     if (semaphoreOf(info.resource)?.startsWith(prefix) === true) yield info;

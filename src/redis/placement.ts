@@ -48,8 +48,8 @@ const MARKER_TTL_MS = 4000;
 const PAUSE_MS = 1000;
 
 /**
- * The keys of a probe begin with at most this many characters of a real key. A name can have 1 MiB,
- * and a probe sends more than a hundred keys.
+ * The keys of a probe begin with at most this many characters of a real key. Otherwise a key of
+ * 1 MiB would make the probe send more than 100 MiB.
  */
 const MAX_STEM_LENGTH = 256;
 
