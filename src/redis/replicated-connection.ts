@@ -128,7 +128,7 @@ export class ReplicatedConnection {
 
     hideCommand(error);
     const message =
-      'the connection closed at the command WAIT. If this Redis is a proxy such as twemproxy, remove the option `replicas`';
+      'the connection closed at the command WAIT. If that happens every time, this Redis is probably a proxy such as twemproxy, where the option `replicas` cannot work';
     return new Error(message, {cause: error});
   }
 

@@ -211,7 +211,14 @@ describe('a parameter of a URL', () => {
     ],
     'may concern the database': ['database=2', 'DB=2', 'defaultDatabase=2'],
     'may concern the prefix': ['prefix=a', 'key_prefix=a', 'keyprefix=a', 'namespace=a'],
-    'may concern which server': ['port=6380', 'addr=other:6379', 'sentinelMasterId=main'],
+    'may concern which server': [
+      'port=6380',
+      'addr=other:6379',
+      'sentinelMasterId=main',
+      'replication=sentinel',
+      'service=main',
+      'serviceName=main',
+    ],
     'may concern who confirms': ['replicas=1', 'quorum=3'],
     'contradicts itself': ['db=2', 'tls=true&ssl=false', 'keyPrefix=a&keyPrefix=b'],
   };
@@ -224,6 +231,12 @@ describe('a parameter of a URL', () => {
       }
     });
   }
+
+  it('is named in its refusal, which says to remove it', () => {
+    expect(() => parseRedisUrl('rediss://host?ssl[verify_peer]=1')).to.throw(
+      /"ssl\[verify_peer]".+Remove it/,
+    );
+  });
 
   it('gets a warning when it is harmless and not supported', () => {
     const {warnings} = parseRedisUrl('redis://host?socket_timeout=5&family=IPv6&family=6');

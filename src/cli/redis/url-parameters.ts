@@ -56,8 +56,10 @@ const IMPORTANT = [
   },
   {
     subject: 'which server is used',
-    names: /^(?:hosts?|port|path|addrs?|address|socket|sentinels?)$|master|cluster/,
-    advice: 'Name the server before the "?". For a Cluster, use --cluster',
+    names:
+      /^(?:hosts?|port|path|addrs?|address|socket|sentinels?|service(?:name)?|replication)$|master|cluster/,
+    advice:
+      'Name the server before the "?". For a Cluster, use --cluster, and for Sentinel, use redis+sentinel://',
   },
   {
     subject: 'who confirms a lock',
@@ -133,7 +135,8 @@ function databaseOf(text: string): number {
 
 /** Returns the warning for a parameter that is not understood, or throws if it is important. */
 function warnOrRefuse([name, value]: Parameter, mayQuote: boolean): string {
-  const title = mayQuote && /^[\w.-]{1,40}$/.test(name) ? `the parameter "${name}"` : 'a parameter';
+  const title =
+    mayQuote && /^[\w.[\]-]{1,40}$/.test(name) ? `the parameter "${name}"` : 'a parameter';
 
   // After a wrong separator, as in `?timeout=5;ssl=true`, a value contains further parameters.
   const names = [name, ...(value.match(/(?<=[;,? ])[\w.-]+(?==)/g) ?? [])];
@@ -143,7 +146,7 @@ function warnOrRefuse([name, value]: Parameter, mayQuote: boolean): string {
   if (important === undefined) return `Ignoring ${title} of the URL, which is not supported`;
 
   throw usageError(
-    `Cannot use ${title} of the URL, and will not ignore it because it may concern ${important.subject}. ${important.advice}`,
+    `Cannot use ${title} of the URL, and will not ignore it because it may concern ${important.subject}. Remove it. ${important.advice}`,
   );
 }
 
