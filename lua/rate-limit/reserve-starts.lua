@@ -32,7 +32,7 @@
 --          Each waitMs is the time until the start of one call, in the order of the calls. If a
 --          call would have to wait longer than its maximum wait, the call is refused, and its
 --          waitMs has a minus sign. The list ends early after the call that gets a reservation, or
---          when the process has had its share of the limit.
+--          when the final start times of this request have reached `SHARE_OF_PROCESS`.
 --          The whole reply is empty if the request names an outdated epoch. Redis has then lost its
 --          counts, and the process reports its recent calls again (src/rate-limit/ledger.ts)
 -- @include rate-limit/reservations

@@ -16,13 +16,13 @@ if validMs <= 0 then return {rate.now} end
 
 local function bookExtraCost()
   -- The estimate was booked at the call's latest start, which may still be ahead. The extra cost
-  -- must not be booked earlier, or it would leave the window before the estimate does. Also, only
-  -- costs that are booked after `api.saidAt` are added to an API's count. If the estimate is such a
-  -- cost, the extra cost has to be one too.
+  -- must not be booked earlier, or it would leave the window before the estimate does. It could
+  -- also be lost: when an external API has reported its own count at `api.saidAt`, we assume that
+  -- the count includes all costs that were booked up to that time.
   --
   -- `estimateAt` is capped at one window from now, because only a wrong clock gives a later time.
   local estimateAt = math.min(tonumber(latestStart), rate.now + rate.windowMs)
-  -- `now` is rounded down, so a cost that is booked at `now` would count for less than a window.
+  -- `now` is rounded down, so a cost that is booked at `now` would leave the window too early.
   local at = math.max(rate.now + 1, estimateAt)
   -- Far above the limit, groups of the usual size would grow in number with every call.
   countCalls(rate, at, extraCost, usedOf(rate) > 2 * rate.limit)

@@ -41,9 +41,9 @@ export async function* allHeld(
 ): AsyncGenerator<LockInfo, void, undefined> {
   yield* locker.list({prefix, signal});
 
-  // Semaphores need a second scan, because their locks begin with a brace: the prefix "ap" does not
-  // match `{api}:permits`. A name with a hash tag gets no such brace, so one scan is enough for a
-  // prefix with a hash tag.
+  // Semaphores need a second scan, because holdfast puts their names in braces. For example, the
+  // semaphore "api" is the lock `{api}:permits`, which the prefix "ap" does not match. holdfast adds
+  // no braces to a name that already has a hash tag, so a prefix with a hash tag needs one scan.
   if (prefix === undefined || prefix === '' || hashTagOf(prefix) !== prefix) return;
   for await (const info of locker.list({prefix: `{${prefix}`, signal})) {
     if (semaphoreOf(info.resource)?.startsWith(prefix) === true) yield info;

@@ -48,8 +48,8 @@ const MARKER_TTL_MS = 4000;
 const PAUSE_MS = 1000;
 
 /**
- * The keys of a probe begin with at most this many characters of a real key. Otherwise a key of
- * 1 MiB would make the probe send more than 100 MiB.
+ * The keys of a probe begin with at most this many characters of a real key. A probe sends more
+ * than 100 keys, so with a real key of 1 MiB it would otherwise send more than 100 MiB.
  */
 const MAX_STEM_LENGTH = 256;
 

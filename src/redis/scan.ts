@@ -56,8 +56,8 @@ async function checkHasScan(connection: OwnConnection): Promise<void> {
   try {
     await connection.send('SCAN', ['0', 'COUNT', '1']);
   } catch (cause) {
-    // An error reply shows that the server has not closed this trial connection. The real scan
-    // cannot harm the application's connection then, and will report the same error.
+    // A server that replies with an error does not close connections at `SCAN`. So the real scan
+    // will not disconnect the application, and will report the same error.
     if (explain(cause) !== undefined) return;
     const message =
       'the connection closed at the command SCAN, which proxies such as twemproxy do not support';
