@@ -42,8 +42,8 @@ export async function* allHeld(
   yield* locker.list({prefix, signal});
 
   // Semaphores need a second scan, because holdfast puts their names in braces. For example, the
-  // semaphore "api" is the lock `{api}:permits`, which the prefix "ap" does not match. holdfast adds
-  // no braces to a name that already has a hash tag, so a prefix with a hash tag needs one scan.
+  // semaphore "api" is the lock `{api}:permits`, which the prefix "ap" does not match. A name that
+  // comes with a hash tag gets no further braces, so a prefix with a hash tag needs only one scan.
   if (prefix === undefined || prefix === '' || hashTagOf(prefix) !== prefix) return;
   for await (const info of locker.list({prefix: `{${prefix}`, signal})) {
     if (semaphoreOf(info.resource)?.startsWith(prefix) === true) yield info;

@@ -38,8 +38,8 @@ const MAX_HANDOVER_MS = 200;
 // A lock with this TTL expires during a check, unless its renewal works.
 const TTL_MS = 2000;
 
-// How long the server is paused. On a busy machine, the first pause can be over before the check has
-// sent its request. The check is then repeated with the second pause.
+// How long the server is paused. On a busy machine, the first pause can be over before the check
+// has sent its request. The check is then repeated with the second pause.
 const PAUSES_MS = [700, 3000];
 
 let names = 0;

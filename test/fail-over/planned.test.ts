@@ -13,8 +13,9 @@ import {until} from '../support/until.js';
 import {underLoad} from './support/load.js';
 import {PlannedGroup} from './support/planned-group.js';
 
-// The shortest TTL that docs/production.md allows for planned fail-overs. Renewals can fail for about
-// two seconds, until a replica follows the new master, and a third of the TTL may be gone by then.
+// The shortest TTL that docs/production.md allows for planned fail-overs. Renewals can fail for
+// about two seconds, until a replica follows the new master. A third of the TTL may already be gone
+// when the fail-over begins.
 const TTL_MS = 5000;
 const SILENCE_MS = 5000;
 

@@ -47,8 +47,8 @@ export const urlsInEnvironment = (env: Environment): string | undefined =>
   VARIABLES.map((name) => env[name] ?? '').find((value) => unwrapped(value) !== '');
 
 /**
- * Returns a warning for each variable that is set but blank, if `nodesOf` then uses the default URL.
- * The user has probably meant another Redis.
+ * Returns a warning for each variable that is set but blank, if `nodesOf` then uses the default
+ * URL. The user has probably meant another Redis.
  */
 export function warningsOfDefaultUrl(
   {redis = []}: ConnectionValues,
