@@ -95,7 +95,12 @@ describe('a locker whose Redis is not there', () => {
     await server.kill();
     await using locker = new Locker(redis);
 
-    const error = await rejectionOf(locker.acquire('a', {timeoutMs: 100}));
+    // On a busy machine, a call can time out before the client has tried to connect again.
+    let error: unknown;
+    await until(async () => {
+      error = await rejectionOf(locker.acquire('a', {timeoutMs: 100}));
+      return String(error).includes('ECONNREFUSED');
+    });
 
     expect(inspect(error)).to.include('ECONNREFUSED');
     expect(inspect(error, {customInspect: false}).split('\n')).to.have.length.below(15);
