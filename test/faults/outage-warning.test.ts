@@ -94,13 +94,11 @@ describe('a locker whose Redis is not there', () => {
   it('prints an error that fits on a screen', async () => {
     await server.kill();
     await using locker = new Locker(redis);
-
+    const fail = (): Promise<unknown> => rejectionOf(locker.acquire('a', {timeoutMs: 100}));
     // On a busy machine, a call can time out before the client has tried to connect again.
-    let error: unknown;
-    await until(async () => {
-      error = await rejectionOf(locker.acquire('a', {timeoutMs: 100}));
-      return String(error).includes('ECONNREFUSED');
-    });
+    await until(async () => String(await fail()).includes('ECONNREFUSED'));
+
+    const error = await fail();
 
     expect(inspect(error)).to.include('ECONNREFUSED');
     expect(inspect(error, {customInspect: false}).split('\n')).to.have.length.below(15);
