@@ -3,7 +3,7 @@
 // nodes.
 
 import type {LockInfo, Locker} from '../index.js';
-import {hashTagOf, MAX_PERMITS, permitsName, semaphoreOf} from '../redis/keys.js';
+import {hasTag, MAX_PERMITS, permitsName, semaphoreOf} from '../redis/keys.js';
 import type {FindStored} from './redis/stored-names.js';
 
 /** Whether any node has the lock, even if too few nodes have it for the lock to count as held. */
@@ -44,7 +44,7 @@ export async function* allHeld(
   // Semaphores need a second scan, because holdfast puts their names in braces. For example, the
   // semaphore "api" is the lock `{api}:permits`, which the prefix "ap" does not match. A name that
   // comes with a hash tag gets no further braces, so a prefix with a hash tag needs only one scan.
-  if (prefix === undefined || prefix === '' || hashTagOf(prefix) !== prefix) return;
+  if (prefix === undefined || prefix === '' || hasTag(prefix)) return;
   for await (const info of locker.list({prefix: `{${prefix}`, signal})) {
     if (semaphoreOf(info.resource)?.startsWith(prefix) === true) yield info;
   }

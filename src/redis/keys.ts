@@ -9,7 +9,8 @@
 /** The first non-empty text in braces. If a key has one, a Cluster hashes only that text. */
 const HASH_TAG = /^[^{]*\{(?<tag>[^}]+)\}/;
 
-const hasTag = (key: string): boolean => key.includes('{') && HASH_TAG.test(key);
+/** Whether a key, or the beginning of a key, has a hash tag. */
+export const hasTag = (key: string): boolean => key.includes('{') && HASH_TAG.test(key);
 
 /**
  * Whether a key has the form `{x}`, where `x` has no hash tag. The helper keys of such a lock, such

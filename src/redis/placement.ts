@@ -17,7 +17,7 @@
 
 import {NodeError} from '../errors.js';
 import type {AdaptedClient} from './client.js';
-import {hashTagOf, newProbeKey} from './keys.js';
+import {hashTagOf, hasTag, newProbeKey} from './keys.js';
 import type {Script} from './script.js';
 import {probe} from './scripts.generated.js';
 
@@ -145,7 +145,6 @@ export class Placement {
   }
 
   async #probe(key: string): Promise<Layout> {
-    const hasTag = hashTagOf(key) !== key;
     const [untagged = ''] = key.split('{');
     try {
       if (await this.#isOneServer(untagged)) return 'one server';
@@ -153,9 +152,9 @@ export class Placement {
       // If the key prefix has a hash tag, the ACL of the Redis user may forbid all keys without
       // that tag. `NOPERM` is then expected, and the probe goes on with keys that have the tag.
       const isForbidden = error instanceof NodeError && error.replyCode === 'NOPERM';
-      if (!isForbidden || !hasTag) throw error;
+      if (!isForbidden || !hasTag(key)) throw error;
     }
-    const tagged = hasTag ? key : `{${untagged}:probe}`;
+    const tagged = hasTag(key) ? key : `{${untagged}:probe}`;
     return (await this.#isOneServer(tagged)) ? 'by hash tag' : 'by key';
   }
 

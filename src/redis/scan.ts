@@ -5,7 +5,7 @@ import {
   type RedisClient,
 } from './client.js';
 import {explain} from './explain.js';
-import {hashTagOf, newProbeKey} from './keys.js';
+import {hashTagOf, hasTag, newProbeKey} from './keys.js';
 import {withOwnConnection} from './own-connection.js';
 
 /** With this `COUNT`, one step blocks a server for well below a millisecond. */
@@ -40,8 +40,7 @@ export async function checkScan(
   const isClientOfOneServer = client.isCluster !== true && client.leaving === undefined;
   if (!isClientOfOneServer) return;
 
-  const tag = hashTagOf(prefix);
-  const scope = tag === prefix ? ALL_SLOTS : tag;
+  const scope = hasTag(prefix) ? hashTagOf(prefix) : ALL_SLOTS;
   const checkedScope = checkedScopes.get(client);
   if (checkedScope === ALL_SLOTS || checkedScope === scope) return;
 
