@@ -48,7 +48,7 @@ export interface Call {
   readonly needsAllMasters?: boolean;
   /** Whether the call goes through all keys, so that each of its steps has the whole deadline. */
   readonly hasSteps?: boolean;
-  /** Whether the call has to begin again if its connection is closed: a scan, or a large reply. */
+  /** Whether the call has to begin again if its connection is closed, as for a large reply. */
   readonly needsItsConnection?: boolean;
   /** Whether the call runs work, after which it still has to store a result or release a lock. */
   readonly hasWork?: boolean;
@@ -222,7 +222,7 @@ const INSPECTION: Readonly<Record<string, Call>> = {
   }),
   'locker.list': callAfter(
     lockOf,
-    {...READS, needsAllMasters: true, hasSteps: true, needsItsConnection: true},
+    {...READS, needsAllMasters: true, hasSteps: true},
     async ({token}, {locker}) => {
       const tokens = [];
       for await (const info of locker.list({prefix: NAME})) tokens.push(info.token);

@@ -113,6 +113,16 @@ describe('calls in trouble', () => {
     );
   });
 
+  describe("while the application's client comes back", () => {
+    // Our own connection is closed while `list` checks that the server can scan.
+    const slowLogin = cellOf('locker.list', 'a slow login', 'one node', {
+      calmMs: 800,
+      loginStepMs: 409,
+    });
+    testCell(afterTroubleCalled('a dead connection', slowLogin));
+    testCell(afterTroubleCalled('a fail-over', slowLogin));
+  });
+
   describe("while the application's client stays on a former master", () => {
     const slowReplies = cellOf('locker.once with ifUnavailable', 'far away', 'one node', {
       earlierTroubleMs: 1000,
