@@ -12,7 +12,7 @@ import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import type {Freeze} from './workers/freezing.worker.js';
 import {lockerWithNodes} from '../support/lockers.js';
-import {MemoryNodes} from '../support/memory-nodes.js';
+import {KEY, MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {at, keyOf} from '../support/nodes.js';
 import {oneNode} from '../support/topologies.js';
@@ -146,28 +146,6 @@ describe('the loss of a lock', () => {
     expect(String(error)).to.not.include('suspended');
   });
 
-  it('is neither caused nor averted by an extension that was executed but not confirmed', async () => {
-    const name = newName();
-    await using one = new Locker(own.nodes.connectThroughProxies(), {
-      nodeTimeoutMs: 50,
-      ttlMs: 600,
-    });
-    const lock = await one.acquire(name, {keepAlive: false});
-    await own.nodes.haveAll(keyOf(name), lock.token);
-    const {signal} = lock;
-    for (const proxy of own.nodes.proxies) proxy.drop('toClient');
-
-    const error = await rejectionOf(lock.extend(60_000));
-    const {isHeld, remainingMs} = lock;
-    const ttls = await Promise.all(own.nodes.direct.map((redis) => redis.pttl(keyOf(name))));
-    await until(() => signal.aborted);
-
-    expect(error).to.be.an.instanceOf(QuorumError);
-    expect([isHeld, remainingMs > 0, remainingMs < 600]).to.deep.equal([true, true, true]);
-    expect(Math.min(...ttls)).to.be.above(30_000);
-    expect(signal.reason).to.be.an.instanceOf(LockLostError).with.property('cause', error);
-  });
-
   it('is reported before the lease can end while all nodes hang', async () => {
     using busy = new BusyLoop(1);
     const ttlMs = 1000;
@@ -238,6 +216,29 @@ describe('the loss of a lock', () => {
     process.off('warning', listener);
 
     expect(warnings.filter(({name}) => name === 'MaxListenersExceededWarning')).to.deep.equal([]);
+  });
+});
+
+describe('the loss of a lock, in virtual time', () => {
+  const nodes = new MemoryNodes();
+
+  it('is neither caused nor averted by an extension that was executed but not confirmed', async () => {
+    const holder = nodes.start({nodeTimeoutMs: 50, ttlMs: 600});
+    const lock = await holder.run((one) => one.acquire('a', {keepAlive: false}));
+    const {signal} = lock;
+    // The nodes learn the script, because they cannot ask for it once their replies are lost.
+    await holder.run(() => lock.extend());
+    for (const link of holder.links) link.replies = {lossRate: 1};
+
+    const error = await rejectionOf(holder.run(() => lock.extend(60_000)));
+    const {isHeld, remainingMs} = lock;
+    const ttls = await nodes.send('PTTL', KEY);
+    await nodes.clock.advance(600);
+
+    expect(error).to.be.an.instanceOf(QuorumError);
+    expect([isHeld, remainingMs > 0, remainingMs < 600]).to.deep.equal([true, true, true]);
+    expect(Math.min(...ttls.map(Number))).to.be.above(30_000);
+    expect(signal.reason).to.be.an.instanceOf(LockLostError).with.property('cause', error);
   });
 });
 
