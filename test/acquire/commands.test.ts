@@ -10,6 +10,7 @@ import {rejectionOf} from '../support/rejection.js';
 import {requestsTo} from '../support/stats.js';
 import {untilSubscribed} from '../support/subscribed.js';
 import {cluster, oneNode, threeNodes, type Topology} from '../support/topologies.js';
+import {until} from '../support/until.js';
 
 const LAYOUTS = [
   {layout: oneNode, nodes: 1, whileWaiting: 8},
@@ -109,6 +110,10 @@ describe('the number of requests to real servers', () => {
       const name = newName();
       await using other = new Locker(topology.connect());
       const lock = await other.acquire(name);
+      // If the waiter overtook the holder on one node, its next vote would be split and repeated.
+      await until(async () =>
+        (await other.inspect(name)).nodes.every(({token}) => token === lock.token),
+      );
       // The servers learn the scripts of the wait queue, so that no request is counted twice.
       await rejectionOf(locker.acquire(name, {timeoutMs: 300}));
       const before = await requestsTo(topology);
