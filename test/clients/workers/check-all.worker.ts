@@ -1,8 +1,11 @@
 // Runs the checks of all libraries on all topologies. Prints the failed ones of each pair as a JSON object.
+import {treatUnexpectedAsUnhandled} from '../../support/unhandled-rejections.js';
 import {checkBun} from '../support/bun.js';
 import {checkLibrary, type Result} from '../support/check-library.js';
 import {libraries} from '../support/clients.js';
 import {places} from '../support/place.js';
+
+treatUnexpectedAsUnhandled();
 
 /** What was checked together, and which checks have failed. */
 export type Report = {

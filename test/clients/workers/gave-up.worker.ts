@@ -6,7 +6,10 @@ import {once} from 'node:events';
 import {createClient} from 'redis';
 
 import {newName} from '../../support/names.js';
+import {treatUnexpectedAsUnhandled} from '../../support/unhandled-rejections.js';
 import {until} from '../../support/until.js';
+
+treatUnexpectedAsUnhandled();
 
 const [, , kind, port, natMap = '{}'] = process.argv;
 const address = {host: '127.0.0.1', port: Number(port)};

@@ -5,9 +5,12 @@ import {once} from 'node:events';
 import {setImmediate as nextTurn, setTimeout as afterTimers} from 'node:timers/promises';
 
 import {loadHoldfast} from '../../support/built-package.js';
+import {treatUnexpectedAsUnhandled} from '../../support/unhandled-rejections.js';
 import {until} from '../../support/until.js';
 import {ioredisPackages, nodeRedisPackages} from '../support/packages.js';
 import type {Address} from '../support/place.js';
+
+treatUnexpectedAsUnhandled();
 
 export interface Setup {
   /** The title of the client package. */

@@ -28,6 +28,8 @@ export interface FailOver {
   readonly kept: number;
   /** The counters that the sections of both processes have incremented, with and without `guard`. */
   readonly tallies: readonly Tally[];
+  /** Whether both Redis clients could be closed afterwards. */
+  readonly areClientsClosed: boolean;
 }
 
 const TTL_MS = 1000;
@@ -122,10 +124,11 @@ export async function failOver(library: Library, task: FailOverOptions): Promise
   await Promise.all(counting);
   await Promise.all([first.close({waitMs: 0}), second.close({waitMs: 0})]);
   // A Cluster client of redis 5 can throw here, because its client for the dead master is closed.
-  await Promise.allSettled([opened, other].map(async ({close}) => close()));
+  const closings = await Promise.allSettled([opened, other].map(async ({close}) => close()));
+  const areClientsClosed = closings.every(({status}) => status === 'fulfilled');
   // An old master that lives on can deliver its last grant after the promotion.
   const risk = {from: 0, to: fault.isLeftBehind === true ? Infinity : promotedAt};
   const tallies = await Promise.all(counters.map((each) => each.tally(promoted, risk)));
   const scene = `${library.name}, ${task.topology}, ${task.count} replicas: ${task.fault}`;
-  return {scene, held: held.length, doubles: doubles.size, kept, tallies};
+  return {scene, held: held.length, doubles: doubles.size, kept, tallies, areClientsClosed};
 }

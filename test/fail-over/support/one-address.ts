@@ -19,7 +19,7 @@ const PROCESSES = 3;
 export interface Outcome {
   /** How many sections began before an earlier one had ended. */
   readonly overlaps: number;
-  /** The sections of each process in the last half of the time. */
+  /** How many sections of each process have held the lock in the last half of the time. */
   readonly turns: readonly number[];
   /** Whether each process has written through its own client after the fail-over. */
   readonly haveAllWrittenAgain: boolean;
@@ -63,7 +63,7 @@ export async function contendAcrossFailOver(
     promotedAt = now();
 
     await pass(forMs / 2);
-    turnsBefore = processes.map(({sections}) => sections.length);
+    turnsBefore = processes.map(({sections}) => countHeld(sections));
     await pass(forMs / 2);
   } finally {
     for (const {child} of processes) child.stdin.end();
@@ -78,7 +78,7 @@ export async function contendAcrossFailOver(
     if (from < busyUntil) overlaps += 1;
     busyUntil = Math.max(busyUntil, to);
   }
-  const turns = processes.map(({sections}, index) => sections.length - at(turnsBefore, index));
+  const turns = processes.map(({sections}, index) => countHeld(sections) - at(turnsBefore, index));
 
   const [plain, guarded] = newCounters();
   for (const {isGuarded, increment} of all)
@@ -93,6 +93,9 @@ export async function contendAcrossFailOver(
   ];
   return {overlaps, turns, haveAllWrittenAgain: movedAt < Infinity, tallies};
 }
+
+const countHeld = (sections: readonly Section[]): number =>
+  sections.filter(({held}) => held !== undefined).length;
 
 /** The start of the first section after a time that has written without `guard`, or `Infinity`. */
 function firstPlainWrite(sections: readonly Section[], after: number): number {

@@ -2,7 +2,10 @@
 import {register} from 'node:module';
 
 import type {Change} from '../../support/change-library.js';
+import {treatUnexpectedAsUnhandled} from '../../support/unhandled-rejections.js';
 import type {FailOver, FailOverOptions} from '../support/fail-over.js';
+
+treatUnexpectedAsUnhandled();
 
 export interface Tasks {
   /** The name of a client library in test/clients/support/clients.ts. */
@@ -30,5 +33,7 @@ await Promise.all(
     for (const [index, task] of left) results[index] = await failOver(library, task);
   }),
 );
-// A client that has failed to close would keep the process alive.
-process.stdout.write(JSON.stringify(results), () => process.exit());
+process.stdout.write(JSON.stringify(results), () => {
+  // Otherwise the process must end by itself, which shows that the lockers have left nothing open.
+  if (results.some(({areClientsClosed}) => !areClientsClosed)) process.exit();
+});

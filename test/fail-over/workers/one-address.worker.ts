@@ -5,7 +5,10 @@ import {Locker, type SupportedClient} from 'holdfast';
 import {setTimeout as pass} from 'node:timers/promises';
 
 import {ioredisPackages, nodeRedisPackages} from '../../clients/support/packages.js';
+import {treatUnexpectedAsUnhandled} from '../../support/unhandled-rejections.js';
 import {newCounters, now, type Increment} from '../support/counter.js';
+
+treatUnexpectedAsUnhandled();
 
 export interface Contender {
   readonly url: string;
