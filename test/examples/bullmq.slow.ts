@@ -131,6 +131,24 @@ describe('the example for BullMQ', function () {
       expect(jobsOf(other)).to.deep.equal(payment);
     });
 
+    it('lets a running job take another lock after SIGTERM', async () => {
+      const exportJob = /work\(`export of .*?, signal\)/;
+      const audit = ".then(() => locker.using('audit', () => console.log('audited')))";
+      const main = await readFile(`${example.folder}/main.ts`, 'utf8');
+      await writeFile(`${example.folder}/main.ts`, main.replace(exportJob, `$&${audit}`));
+      await using _ = {[Symbol.asyncDispose]: () => writeFile(`${example.folder}/main.ts`, main)};
+      const shop = await start();
+      const held = await locker.acquire('audit');
+      await shop.post('/exports/a');
+      await until(async () => (await locker.inspect('audit')).waiters > 0, PATIENCE_MS);
+
+      await shop.terminate();
+      await held.release();
+
+      expect(await shop.npm.exit).to.equal(0);
+      expect(shop.npm.lines).to.include('audited');
+    });
+
     it('replies 429 to an export without a permit, and 404 to an unknown request', async () => {
       const shop = await start();
       await using _ = await locker.semaphore('exports', {permits: 2}).acquire({permits: 2});

@@ -204,6 +204,7 @@ describe('the example for a language model', function () {
     // This test is the last, because it ends a process.
     it('finishes and settles a running answer on SIGTERM', async () => {
       const response = await one.ask('ivy', 'i');
+      await one.connectInAdvance();
       await one.terminate();
       await api.untilHeld(1);
 

@@ -1,7 +1,7 @@
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
-import {writeFile} from 'node:fs/promises';
+import {mkdir, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 
 import {startRestServer, TOKEN} from '../clients/support/rest-server.js';
@@ -9,6 +9,7 @@ import {rejectionOf} from '../support/rejection.js';
 import {startProxy} from '../support/servers/proxy.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
+import {until} from '../support/until.js';
 import {Example} from './support/example.js';
 import {
   replaceStandIn,
@@ -21,6 +22,11 @@ import {
 const ENV = {NEXT_TELEMETRY_DISABLED: '1', UPSTASH_REDIS_REST_URL: ''};
 /** Next.js exits with 128 plus the number of SIGTERM. */
 const EXIT_ON_SIGTERM = 143;
+
+/** A route that a user adds. Unlike the route of the example, it waits for its lock. */
+const WAITING_ROUTE = `import {getLocker} from '../../locker';
+export const POST = () => getLocker().using('archive', {timeoutMs: 60_000}, () => new Response());
+`;
 
 // The route has no GET, so a request that passes the middleware gets a 405 at once.
 const visit = (site: WebServer, visitor: string): Promise<Response> =>
@@ -107,6 +113,8 @@ describe('the example for Next.js', function () {
   describe('with reports that the test ends', () => {
     before(async () => {
       await replaceStandIn(example, 'reports.ts');
+      await mkdir(join(example.folder, 'app/archive'));
+      await writeFile(join(example.folder, 'app/archive/route.ts'), WAITING_ROUTE);
       await example.run(['run', 'prestart'], ENV);
     });
 
@@ -140,14 +148,16 @@ describe('the example for Next.js', function () {
       expect(await redis.exists('lock:report:5')).to.equal(0);
     });
 
-    it('stops a report that outlasts `waitMs` after SIGTERM', async () => {
+    it('serves a request that waits for its lock when SIGTERM arrives', async () => {
       const site = await start();
-      const response = site.post('/reports/6');
-      await site.npm.printed(/report 6 begins/);
+      const held = await locker.acquire('archive');
+      const waiting = site.post('/archive');
+      await until(async () => (await locker.inspect('archive')).waiters > 0, 30_000);
 
       await site.terminate();
+      await held.release();
 
-      expect((await response).status).to.equal(503);
+      expect((await waiting).status).to.equal(200);
       expect(await site.npm.exit).to.equal(EXIT_ON_SIGTERM);
     });
 

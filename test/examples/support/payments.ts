@@ -171,6 +171,15 @@ export function describePayments(title: string, {folder, versions, exit = 0}: Fr
         expect(await shop.npm.exit).to.equal(exit);
       });
 
+      together('stops on SIGTERM although a client has connected and sent nothing', async () => {
+        const shop = await start();
+        await shop.connectInAdvance();
+
+        await shop.terminate();
+
+        expect(await shop.npm.exit).to.equal(exit);
+      });
+
       together('replies 503 while Redis is down, and charges nothing', async () => {
         await using down = await startProxy(server);
         down.refuse();

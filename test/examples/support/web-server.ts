@@ -1,4 +1,6 @@
+import {once} from 'node:events';
 import {copyFile} from 'node:fs/promises';
+import {connect} from 'node:net';
 import {join} from 'node:path';
 
 import {ROOT} from '../../docs/support/pages.js';
@@ -16,6 +18,8 @@ export interface WebServer {
   readonly npm: ExampleProcess;
   readonly port: number;
   post(path: string, init?: RequestInit): Promise<Response>;
+  /** Opens a connection that sends nothing, as a browser does. The server has to close it. */
+  connectInAdvance(): Promise<void>;
   /** Sends SIGTERM, and resolves when the server has stopped accepting connections. */
   terminate(): Promise<void>;
 }
@@ -41,6 +45,14 @@ export async function startWebServer(
       npm,
       port,
       post: (path, init) => fetch(`http://127.0.0.1:${port}${path}`, {method: 'POST', ...init}),
+      async connectInAdvance() {
+        await once(
+          connect(port, '127.0.0.1').on('error', () => {}),
+          'connect',
+        );
+        // The server accepts connections in order, so it has accepted ours when it replies.
+        await (await fetch(`http://127.0.0.1:${port}/unknown`)).arrayBuffer();
+      },
       async terminate() {
         npm.signal('SIGTERM');
         await until(async () => !(await isListening(port)), 30_000);
