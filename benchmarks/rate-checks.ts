@@ -13,7 +13,9 @@ export const rateChecks: Row = {
   isAboutRateLimits: true,
   method: `In the loops, all callers wake from the same reply, so their next checks leave together.
     That is the best case for a batch job, and says nothing about a server. The refused checks go to
-    100 names that have used up a limit of ${LOW_LIMIT}.`,
+    100 names that have used up a limit of ${LOW_LIMIT}, and each of them asks Redis. With its option
+    \`inMemoryBlockOnConsumed\`, which is not measured here, rate-limiter-flexible refuses such calls
+    without asking Redis, and is then much faster than holdfast.`,
   async measure(run) {
     const over = RATE_LIMIT_PEER.name;
     const ofManyNames = {
@@ -70,12 +72,15 @@ export const rateChecks: Row = {
   },
 };
 
-/** Returns the memory that an empty Redis needs for each name, after 20 calls of each. */
+/** Returns the memory that Redis needs for each further name, after 20 calls of each. */
 async function bytesOfName(subject: Subject, names: number): Promise<number> {
   await using servers = await Servers.start(1);
   using worker = new WorkerProcess();
   await worker.call('openLimiter', subject, servers.nodes[0].url);
+  const checks = {count: 20 * names, names, limit: LOW_LIMIT, areAllowed: true};
+  // The first calls cost the server memory that no name needs, for scripts and statistics.
+  await worker.call('checks', {...checks, firstName: names});
   const before = await servers.memory();
-  await worker.call('checks', {count: 20 * names, names, limit: LOW_LIMIT, areAllowed: true});
+  await worker.call('checks', checks);
   return ((await servers.memory()) - before) / names;
 }
