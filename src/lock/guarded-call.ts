@@ -93,18 +93,18 @@ export class GuardedCall {
     // A copy with a later expiry could be executed after the record of an earlier copy is gone.
     if (!isSentAgain) this.#expiresAt = this.#newExpiry();
     const allArgs = [...identity, isSentAgain ? '1' : '0', String(this.#expiresAt), ...args];
-    let isRepeated = false;
+    let hasUnansweredCopy = false;
     try {
       const reply = await runOn(node, script, keys, allArgs, lock.remainingMs, {
         repeatedBy: 'caller',
-        onRepeated: () => (isRepeated = true),
+        onUnansweredCopy: () => (hasUnansweredCopy = true),
       });
-      if (isRepeated) this.#unknown ??= this.#repeatedError();
+      if (hasUnansweredCopy) this.#unknown ??= this.#repeatedError();
       return reply;
     } catch (error) {
       if (!(error instanceof NodeError)) throw error;
       // A Cluster client can go on repeating a call that the node has given up with `TRYAGAIN`.
-      const mayHaveRun = error.replyCode === 'TRYAGAIN' || isRepeated;
+      const mayHaveRun = error.replyCode === 'TRYAGAIN' || hasUnansweredCopy;
       if (error.replyCode === undefined) this.#unknown = error;
       else if (mayHaveRun || isSentAgain) this.#unknown = this.#repeatedError(error);
       throw isPassing(error) ? error : (this.#unknown ?? error);

@@ -8,7 +8,7 @@ import {
   type Lock,
 } from 'holdfast';
 import {MemoryRedis, VirtualClock} from 'holdfast/testing';
-import type {Redis} from 'ioredis';
+import {Redis} from 'ioredis';
 
 import {newName} from '../support/names.js';
 import {at, keyOf, Nodes} from '../support/nodes.js';
@@ -195,6 +195,34 @@ describe('a guarded call that ioredis sends again by itself', () => {
 
     expectUnknown(outcome);
     expect(paid).to.equal('100');
+  });
+
+  it('has an unknown outcome when Redis refuses the login until the lock has expired', async () => {
+    await direct.acl('SETUSER', 'shop', 'on', '>old', '~*', '&*', '+@all');
+    const client = new Redis(nodes.proxy(0).url, {username: 'shop', password: 'old'});
+    using _ = {[Symbol.dispose]: () => client.disconnect()};
+    const refused = new Promise((resolve) => client.on('error', resolve));
+    let aheadMs = 0;
+    const clocks = {monotonic: () => performance.now() + aheadMs, wall: () => Date.now() + aheadMs};
+    await using locker = new Locker(client, {ttlMs: 300_000, clocks});
+    const {guard} = await locker.acquire(newName());
+    const key = newName();
+    await payByCommands(guard, key);
+
+    nodes.proxy(0).drop('toClient');
+    const paying = rejectionOf(payByCommands(guard, key));
+    await until(async () => (await direct.get(key)) === '200');
+    await direct.acl('SETUSER', 'shop', 'resetpass', '>new');
+    nodes.proxy(0).cut();
+    nodes.heal();
+    await refused;
+    expect(String(await rejectionOf(locker.inspect(key)))).to.include('WRONGPASS');
+    aheadMs = 300_000;
+
+    const error = await paying;
+    expect(error).to.be.an.instanceOf(NodeError);
+    // Any other reply code would say that Redis has refused the payment.
+    expect((error as NodeError).replyCode).to.be.oneOf(['REPEATED', undefined]);
   });
 
   it('knows that nothing ran if it was sent only after the client had reconnected', async () => {
