@@ -8,7 +8,9 @@ import {queueKeyOf} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {startReplicated, type ReplicatedServer} from '../support/servers/start-replicated.js';
+import {callsOf} from '../support/stats.js';
 import {until} from '../support/until.js';
+import {nodeRedisPackages} from './support/packages.js';
 
 describe('a client of the package redis with `clientSideCache`', () => {
   let servers: ReplicatedServer;
@@ -96,6 +98,29 @@ describe('a client of the package redis with `clientSideCache`', () => {
 
     expect([await sizeInSection(), await sizeInSection()]).to.deep.equal([0, 0]);
   });
+
+  for (const installed of nodeRedisPackages) {
+    it(`does not store a late reply in the cache that it has lost, with ${installed.title}`, async () => {
+      const [name, balance] = [newName(), newName()];
+      await using proxy = await startProxy(servers.master);
+      const client = installed.createClient({url: proxy.url, RESP: 3, clientSideCache: {ttl: 0}});
+      await client.on('error', () => {}).connect();
+      using _ = {[Symbol.dispose]: () => client.destroy()};
+      await using locker = new Locker(client);
+      await redis.set(balance, 'old');
+      const [reads = 0] = await callsOf(redis, 'get');
+      const resume = proxy.stall();
+      const lateReply = client.get(balance);
+      await until(async () => (await callsOf(redis, 'get')).some((calls) => calls > reads));
+      await redis.set(balance, 'new');
+
+      await locker.using(name, () => {});
+      resume();
+
+      expect(await lateReply).to.equal('old');
+      expect(await locker.using(name, () => client.get(balance))).to.equal('new');
+    });
+  }
 
   it('keeps its cache when the locker closes the connections that it has opened', async () => {
     const name = newName();
