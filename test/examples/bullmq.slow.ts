@@ -133,12 +133,13 @@ describe('the example for BullMQ', function () {
 
     it('lets a running job take another lock after SIGTERM', async () => {
       const exportJob = /work\(`export of .*?, signal\)/;
-      const audit = ".then(() => locker.using('audit', () => console.log('audited')))";
+      const audit =
+        ".then(() => locker.using('audit', {timeoutMs: 60_000}, () => console.log('audited')))";
       const main = await readFile(`${example.folder}/main.ts`, 'utf8');
       await writeFile(`${example.folder}/main.ts`, main.replace(exportJob, `$&${audit}`));
       await using _ = {[Symbol.asyncDispose]: () => writeFile(`${example.folder}/main.ts`, main)};
       const shop = await start();
-      const held = await locker.acquire('audit');
+      const held = await locker.acquire('audit', {ttlMs: 60_000});
       await shop.post('/exports/a');
       await until(async () => (await locker.inspect('audit')).waiters > 0, PATIENCE_MS);
 
