@@ -20,6 +20,9 @@ webpack(config, (error, stats) => {
 });
 `;
 
+/** In Bun and Deno each thread has its own clock. With this delay, they differ by more than the TTL. */
+const LATE_START = {IDLE_MS: '2500'};
+
 /** Tests with a tool from the registry. Where that cannot be installed, the test is skipped and says why. */
 function withTool(title: string, spec: string, test: (modules: string) => Promise<void>): void {
   it(title, async function () {
@@ -85,15 +88,17 @@ describe('the installed package with other tools', function () {
   });
 
   withTool('works in Bun', 'bun@1.4.5', async (modules) => {
-    expect(await project.run(`${modules}/.bin/bun`, ['app.mjs'], env)).to.equal('true');
+    expect(await project.run(`${modules}/.bin/bun`, ['app.mjs'], {...env, ...LATE_START})).to.equal(
+      'true',
+    );
   });
 
   withTool('works in Deno', 'deno@2.9.6', async (modules) => {
     const args = ['run', '--allow-all', 'app.mjs'];
-    // Its threads do not always run while the event loop is blocked.
-    const withoutBlock = {...env, BLOCK_MS: '0'};
 
-    expect(await project.run(`${modules}/.bin/deno`, args, withoutBlock)).to.equal('true');
+    expect(await project.run(`${modules}/.bin/deno`, args, {...env, ...LATE_START})).to.equal(
+      'true',
+    );
   });
 
   for (const format of ['cjs', 'esm'] as const) {

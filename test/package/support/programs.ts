@@ -1,10 +1,11 @@
 // Prints `true` if its lock is still held after its event loop was blocked for longer than the TTL: the worker thread works.
 const MAIN = `
 async function main() {
+  await new Promise((resolve) => setTimeout(resolve, Number(process.env.IDLE_MS ?? 0)));
   const redis = new Redis(process.env.REDIS_URL);
   const locker = new Locker(redis, {ttlMs: 2000, keepAlive: 'worker'});
   const lock = await locker.acquire('x');
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Number(process.env.BLOCK_MS ?? 3000));
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000);
   console.log(lock.isHeld);
   await locker.close();
   redis.disconnect();
