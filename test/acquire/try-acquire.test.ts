@@ -20,6 +20,8 @@ describe('tryAcquire', () => {
     nodes = await Nodes.start(3);
     one = new Locker(nodes.connectThroughProxies(), quick);
     other = new Locker(nodes.connect(), quick);
+    // On a busy machine, connecting takes longer than `nodeTimeoutMs`, and `tryAcquire` asks once.
+    await Promise.all([one, other].map((locker) => locker.using(newName('warm-up'), () => {})));
   });
 
   after(async () => {

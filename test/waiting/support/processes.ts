@@ -19,7 +19,7 @@ export function itTakesTurns(layout: Layout): void {
   it(`hold a lock one at a time, with growing fencing tokens, on ${layout.name}`, async () => {
     const [{place}, apart] = [await layout.get(), await oneNode.get()];
     const name = newName();
-    const task: Task = {place, ledger: at(apart.place.urls, 0), name, turns: 12};
+    const task: Task = {place, ledger: at(apart.place.urls, 0), name, turns: 12, ttlMs: 10_000};
 
     const exits = await Promise.all([1, 2, 3].map(() => once(startProcess(task), 'exit')));
 
