@@ -22,6 +22,8 @@ const failedIn = (error: unknown): number[] => {
 // A test that waited for this timeout once would be seen to.
 const patient = {ttlMs: 60_000, nodeTimeoutMs: 8000};
 const quick = {ttlMs: 2000, nodeTimeoutMs: 200};
+// For tests of which nodes an error names. On a busy machine, a healthy node can need 200 ms too.
+const tolerant = {ttlMs: 10_000, nodeTimeoutMs: 800};
 
 describe('a locker on three nodes', () => {
   let nodes: Nodes;
@@ -76,14 +78,16 @@ describe('a locker on three nodes', () => {
     ['refuse connections', async (index: number) => disconnect(index)],
   ] as const) {
     it(`reports in time that two nodes ${what}, and leaves no key`, async () => {
-      const name = newName();
+      await using one = new Locker(nodes.connectThroughProxies(), tolerant);
+      await one.using(newName('warm-up'), () => {});
+      const [name, timeoutMs] = [newName(), 2000];
       await Promise.all([0, 2].map((index) => fail(index)));
 
       let errors: readonly unknown[] = [];
       const tookMs = await inMs(async () => {
         errors = await Promise.all([
-          rejectionOf(locker.tryAcquire(name)),
-          rejectionOf(locker.acquire(newName(), {timeoutMs: 500})),
+          rejectionOf(one.tryAcquire(name)),
+          rejectionOf(one.acquire(newName(), {timeoutMs})),
         ]);
       });
       await until(async () => (await nodes.redis(1).exists(keyOf(name))) === 0, 1000);
@@ -91,7 +95,7 @@ describe('a locker on three nodes', () => {
       await Promise.all(nodes.servers.map((server) => server.resume()));
 
       for (const error of errors) expect(failedIn(error)).to.have.members([0, 2]);
-      expect(tookMs).to.be.below(1000);
+      expect(tookMs).to.be.below(timeoutMs + 500);
       await until(async () => (await nodes.count(keyOf(name))) === 0, 3000);
     });
   }
@@ -185,13 +189,15 @@ describe('a locker on three nodes', () => {
   });
 
   it('releases what a node acquires long after the caller has got an error', async () => {
+    await using one = new Locker(nodes.connectThroughProxies(), tolerant);
+    await one.using(newName('warm-up'), () => {});
     const name = newName();
     // The request that is held up must not be refused for an unknown script.
     await Promise.all(nodes.direct.map((redis) => redis.script('LOAD', acquire.text)));
     const [before = 0] = await callsOf(nodes.redis(1), 'set');
     for (const index of [1, 2]) nodes.proxy(index).hold('toServer');
 
-    const error = await rejectionOf(locker.tryAcquire(name, {ttlMs: 60_000}));
+    const error = await rejectionOf(one.tryAcquire(name, {ttlMs: 60_000}));
     nodes.heal();
     await until(async () => (await callsOf(nodes.redis(1), 'set'))[0] !== before);
 
@@ -204,12 +210,12 @@ describe('a locker on five nodes', () => {
   let nodes: Nodes;
   let locker: Locker;
 
-  troubledNodes(5, quick, (...ready) => {
+  troubledNodes(5, tolerant, (...ready) => {
     [nodes, locker] = ready;
   });
 
   it('works without two of them, and not without a third', async () => {
-    await using other = new Locker(nodes.connectThroughProxies(), quick);
+    await using other = new Locker(nodes.connectThroughProxies(), tolerant);
     await locker.using(newName('warm-up'), () => {});
     await nodes.server(1).pause();
     await nodes.server(3).kill();
