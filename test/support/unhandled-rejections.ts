@@ -1,5 +1,7 @@
 // Mocha catches unhandled rejections and ignores them, although each would end a user's process.
 
+import {inspect} from 'node:util';
+
 const reasons = new Set<unknown>();
 
 const note = (reason: unknown): void => void reasons.add(reason);
@@ -23,5 +25,6 @@ export function checkUnhandledRejections(): void {
   const all = [...reasons];
   reasons.clear();
   if (all.length === 0) return;
-  throw new Error(`${all.length} rejections were not handled`, {cause: all[0]});
+  // The reason is part of the message, because mocha drops `cause` when it runs files in parallel.
+  throw new Error(`${all.length} rejections were not handled, first: ${inspect(all[0])}`);
 }
