@@ -3,6 +3,7 @@ import {expect} from 'chai';
 import {Locker, LockerClosedError, QuorumError} from 'holdfast';
 
 import {concurrentTests} from '../support/concurrent-tests.js';
+import {deafClient} from '../support/deaf-client.js';
 import {Deferred} from '../support/deferred.js';
 import {inMs} from '../support/in-ms.js';
 import {newName} from '../support/names.js';
@@ -35,14 +36,7 @@ describe('once', () => {
     let first: Promise<string>;
 
     beforeEach(async () => {
-      const [redis, subscriber] = [at(nodes.connect(), 0), at(nodes.connect(), 0)];
-      deaf = new Locker({
-        send: (command, args) => redis.call(command, ...args),
-        subscribe: (channel: string) => ({
-          ready: subscriber.subscribe(channel),
-          unsubscribe: () => void subscriber.unsubscribe(channel),
-        }),
-      });
+      deaf = new Locker(deafClient(at(nodes.connect(), 0), at(nodes.connect(), 0)));
       [name, work] = [newName(), new Deferred()];
       first = locker.once(name, () => work.promise);
       await until(async () => (await locker.inspect(name)).isHeld);

@@ -6,6 +6,7 @@ import {setTimeout as pass} from 'node:timers/promises';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import {Contender} from '../support/contender.js';
+import {deafClient} from '../support/deaf-client.js';
 import {inMs} from '../support/in-ms.js';
 import {isGrowing} from '../support/is-growing.js';
 import {newName} from '../support/names.js';
@@ -200,14 +201,7 @@ describe('a process that waits for a lock', () => {
 
   it('gets the lock within its next refresh when the notification is lost', async () => {
     const name = newName();
-    const connection = at(nodes.connect(), 0);
-    const deaf = lockers.create({
-      send: (command, args) => redis.call(command, ...args),
-      subscribe: (channel: string) => ({
-        ready: connection.subscribe(channel),
-        unsubscribe: () => void connection.unsubscribe(channel),
-      }),
-    });
+    const deaf = lockers.create(deafClient(redis, at(nodes.connect(), 0)));
     const lock = await lockers.create().acquire(name);
     const waiting = deaf.acquire(name);
     await lockers.haveQueued(name, 1);
