@@ -7,12 +7,16 @@ import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 import type {Worker} from 'node:worker_threads';
 
+import {closing} from '../clients/support/closing.js';
+import {blockUntilRenewed} from '../support/block-until-renewed.js';
 import {block} from '../support/block.js';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import {Contender} from '../support/contender.js';
 import {newName} from '../support/names.js';
 import {at, keyOf} from '../support/nodes.js';
+import {findRedis} from '../support/servers/find-redis.js';
+import {startRedis} from '../support/servers/start-redis.js';
 import {cluster, oneNode, threeNodes, type Topology} from '../support/topologies.js';
 
 /** The threads that are started from now on. */
@@ -81,6 +85,21 @@ describe('a lock that a worker thread extends', () => {
       expect(next.at).to.be.at.least(heldUntil);
       expect(next.fence).to.be.above(at(locks, index).fence);
     }
+  });
+
+  it('is renewed during a block although its acquisition has taken most of its TTL', async function () {
+    if (!(await findRedis()).canFault) this.skip();
+    await using server = await startRedis();
+    const client = new Redis(server.url);
+    using _ = closing(() => client.disconnect());
+    await using locker = new Locker(client, {ttlMs: 4000, keepAlive: 'worker'});
+    await locker.using(newName(), () => {});
+    // What is left of the TTL afterwards is less than the time between two renewals.
+    await client.call('CLIENT', 'PAUSE', 2600);
+
+    const lock = await locker.acquire(newName());
+
+    expect(blockUntilRenewed(lock)).to.equal(true);
   });
 
   it('is lost, and free for others, when the event loop is blocked for longer than stallMs', async () => {
