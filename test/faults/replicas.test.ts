@@ -80,6 +80,23 @@ describe('a locker with `replicas: 1`', () => {
     expect(await withoutReplica(() => locker.tryAcquire(name))).to.equal(undefined);
   });
 
+  it('calls no lock busy once the replica is known to be missing, also beside a free lock', async () => {
+    const [taken, free] = [newName(), newName()];
+    // Such a key can be another caller's attempt, which no replica will confirm.
+    await redis.set(keyOf(taken), 'a rival', 'PX', 60_000);
+    const tryBoth = (): Promise<unknown[]> =>
+      Promise.all([taken, free].map((name) => locker.tryAcquire(name).catch((error) => error)));
+
+    const outcomes = await withoutReplica(async () => {
+      // The locker learns that the replica is missing, and that it may send both in one script.
+      await tryBoth();
+      await tryBoth();
+      return tryBoth();
+    });
+
+    for (const outcome of outcomes) expect(outcome).to.be.an.instanceOf(QuorumError);
+  });
+
   it('does not make the commands of the application wait for the replica', async () => {
     const order: string[] = [];
 
