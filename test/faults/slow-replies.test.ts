@@ -97,6 +97,9 @@ for (const count of [1, 3]) {
 
     together('work with the class of redlock 5', async () => {
       const redlock = new Redlock(nodes.connectThroughProxies(), {retryCount: 0});
+      // The login of the new clients would take almost half of the short TTL.
+      await redlock.using([newName()], 10 * TTL_MS, async () => {});
+
       const lock = await redlock.acquire([newName()], TTL_MS);
       await redlock.extend(lock, TTL_MS);
       await redlock.release(lock);
