@@ -10,7 +10,7 @@ import {at} from '../support/nodes.js';
 import {layouts, oneNode} from '../support/topologies.js';
 import {findRedis} from '../support/servers/find-redis.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
-import {startReplicated} from '../support/servers/start-replicated.js';
+import {haveReplicated} from '../support/servers/start-replicated.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {startSentinel} from '../support/servers/start-sentinel.js';
 import {until} from '../support/until.js';
@@ -164,13 +164,17 @@ describe('holdfast run', function () {
 
   it('runs nothing unless as many replicas as wanted have confirmed the lock', async function () {
     if (!(await findRedis()).canFault) this.skip();
-    await using group = await startReplicated();
+    await using master = await startRedis();
+    // The replica has 250 ms to confirm. A proxy between the servers would run in this process, and
+    // stand still whenever its event loop does.
+    await using _ = await startRedis({args: ['--replicaof', master.host, `${master.port}`]});
+    await haveReplicated(master, 1);
     const runWith = (replicas: string): Promise<Outcome> =>
-      runHere([newName(), '--replicas', replicas], [group.master.url]);
+      runHere([newName(), '--replicas', replicas], [master.url]);
 
     const [one, two, wrong] = await Promise.all([runWith('1'), runWith('2'), runWith('some')]);
 
-    expect(one).to.include({code: 0, hasRun: true});
+    expect(one, one.stderr).to.include({code: 0, hasRun: true});
     expect(two).to.include({code: 69, hasRun: false, stdout: ''});
     expect(two.stderr).to.include('1 of 2 replicas confirmed');
     expect(wrong).to.include({code: 64, hasRun: false, stdout: ''});
