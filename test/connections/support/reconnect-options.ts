@@ -1,4 +1,5 @@
 // The options with which an application tells its client what to do when a connection breaks.
+import {isAtLeast} from '../../clients/support/packages.js';
 import type {Form, Settings} from './forms.js';
 
 export interface ReconnectOptions {
@@ -38,14 +39,25 @@ export const SLOW_STRATEGY: ReconnectOptions = {
   },
 };
 
+export const NO_OFFLINE_QUEUE: ReconnectOptions = {
+  title: 'no offline queue',
+  settings: {
+    ioredis: {enableOfflineQueue: false},
+    ioredisCluster: {enableOfflineQueue: false},
+    redis: {disableOfflineQueue: true},
+  },
+};
+
 export const RECONNECT_OPTIONS: readonly ReconnectOptions[] = [
   DEFAULTS,
   SLOW_STRATEGY,
   {
     title: 'a strategy that gives up',
     settings: GIVING_UP,
-    // The manual rules this out for `createCluster`, whose client stays open without connections.
-    isFor: ({family, topology}) => family !== 'redis' || topology !== 'Cluster',
+    // The manual rules this out for `createCluster`, and for a pool before version 6.4. Those stay
+    // open without connections.
+    isFor: ({family, topology, isPool, installed}) =>
+      isPool ? isAtLeast(installed, '6.4') : family !== 'redis' || topology !== 'Cluster',
     givesUp: true,
   },
   {
@@ -57,14 +69,7 @@ export const RECONNECT_OPTIONS: readonly ReconnectOptions[] = [
     },
     neverReconnects: true,
   },
-  {
-    title: 'no offline queue',
-    settings: {
-      ioredis: {enableOfflineQueue: false},
-      ioredisCluster: {enableOfflineQueue: false},
-      redis: {disableOfflineQueue: true},
-    },
-  },
+  NO_OFFLINE_QUEUE,
   ...[0, null].map((maxRetriesPerRequest) => ({
     title: `\`maxRetriesPerRequest: ${maxRetriesPerRequest}\``,
     settings: {

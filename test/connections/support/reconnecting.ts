@@ -16,6 +16,7 @@ import {forms, TOPOLOGIES, type Application, type Form} from './forms.js';
 import {
   DEFAULTS,
   hasOptions,
+  NO_OFFLINE_QUEUE,
   RECONNECT_OPTIONS,
   SLOW_STRATEGY,
   type ReconnectOptions,
@@ -31,8 +32,8 @@ interface Trouble {
   readonly title: string;
   /** The only topology that can have this trouble. */
   readonly only?: Topology;
-  /** Whether locks cannot be expected to survive this trouble with a form. */
-  readonly rulesOut?: (form: Form) => boolean;
+  /** Whether locks cannot be expected to survive this trouble with a form and its options. */
+  readonly rulesOut?: (form: Form, options: ReconnectOptions) => boolean;
   /** What is down between `begin` and `end`. */
   readonly down: 'all servers' | 'the master' | 'nothing';
   begin(servers: Servers): Promise<void>;
@@ -58,9 +59,12 @@ const TROUBLES: readonly Trouble[] = [
   },
   {
     title: 'a fail-over after a crash',
-    // holdfast warns that such a client cannot be told to look for the new master.
-    rulesOut: ({family, topology, installed}) =>
-      family === 'redis' && topology === 'Cluster' && !isAtLeast(installed, '5.5'),
+    // Earlier clients never find the new master. holdfast warns of those before 5.5, and the manual
+    // rules out those before 6.0 that have no offline queue.
+    rulesOut: ({family, topology, installed}, options) =>
+      family === 'redis' &&
+      topology === 'Cluster' &&
+      !isAtLeast(installed, options === NO_OFFLINE_QUEUE ? '6.0' : '5.5'),
     down: 'the master',
     begin: (servers) => servers.crashMaster(),
     end: (servers) => servers.failOver(),
@@ -194,7 +198,9 @@ export function describeReconnecting(
 ): void {
   for (const trouble of TROUBLES) {
     const cellsOf = (form: Form): readonly Cell[] =>
-      ROWS.filter(({options}) => hasOptions(form, options) && trouble.rulesOut?.(form) !== true)
+      ROWS.filter(
+        ({options}) => hasOptions(form, options) && trouble.rulesOut?.(form, options) !== true,
+      )
         .filter(({options}) => isChosen({trouble: trouble.title, form, options: options.title}))
         .map(({options, promise, run}) => ({
           title: `${form.title} with ${options.title} ${promise}`,
