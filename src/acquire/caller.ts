@@ -21,6 +21,7 @@ import {
   mayEnterWaitQueue,
   mayHandOver,
   mayRequest,
+  mustStandBack,
   runLengthFor,
 } from './fairness.js';
 import type {LocalQueue} from './local-queue.js';
@@ -232,7 +233,8 @@ export class Caller {
     const ask = (): void => {
       const hasGivenUp = this.#call === undefined;
       if (hasGivenUp) return;
-      if (this.queues.some((queue) => queue.isTakenFor(mode))) this.abandon(BUSY);
+      const isTaken = this.queues.some((queue) => queue.isTakenFor(mode));
+      if (isTaken || mustStandBack(this)) this.abandon(BUSY);
       else this.#startWaiter('once');
     };
 

@@ -61,6 +61,15 @@ export function mayRequest(
   );
 }
 
+/**
+ * Whether a caller that can wait must not even try a lock, because earlier callers of its process
+ * wait for that lock together with other processes. On several nodes, the try could take the lock
+ * between a release and the request of the waiter whose turn it is.
+ */
+export const mustStandBack = ({request, queues}: Caller): boolean =>
+  request.waitsIfBusy === true &&
+  queues.some((queue) => queue.length > 0 && queue.memory.isContended);
+
 /** Whether a caller may take the one place that its process has in the wait queue in Redis. */
 export function mayEnterWaitQueue(caller: Caller): boolean {
   return caller.queues.every(
