@@ -1,11 +1,11 @@
 // The whole table: every way in which a lock or a call can end (endings.ts), under every condition
 // of the nodes (conditions.ts). The option `-g` of mocha selects cells.
 
+import {expectNoGrowthInThread} from './cell-in-thread.js';
 import {CONDITIONS, hasCells, hasQuorum} from './conditions.js';
 import {TOPICS} from './endings.js';
 import {testWithRealClients} from './real-cell.js';
 import {IOREDIS, NODE_REDIS} from './support/watched-clients.js';
-import {expectNoGrowth} from './virtual-cell.js';
 
 for (const [where, condition] of Object.entries(CONDITIONS)) {
   const topics = Object.entries(TOPICS).filter(([, topic]) => hasCells(topic, condition));
@@ -13,7 +13,7 @@ for (const [where, condition] of Object.entries(CONDITIONS)) {
   describe(`${where}, the heap does not grow with`, function () {
     this.timeout(180_000);
     for (const [title, {endings, maxRounds}] of topics) {
-      it(title, () => expectNoGrowth(Object.values(endings), condition, maxRounds));
+      it(title, () => expectNoGrowthInThread({titles: Object.keys(endings), condition, maxRounds}));
     }
   });
 

@@ -1,14 +1,16 @@
 // A sample of the table in which every way for a lock or a call to end (endings.ts) meets every
 // condition of the nodes (conditions.ts). growth.slow.ts runs all cells.
 
-import {endingOf} from './endings.js';
+import {expectNoGrowthInThread} from './cell-in-thread.js';
 import {testWithRealClients} from './real-cell.js';
 import {IOREDIS} from './support/watched-clients.js';
-import {expectNoGrowth} from './virtual-cell.js';
 
 describe('the heap does not grow with', () => {
   it('locks that are left to expire', () =>
-    expectNoGrowth([endingOf('a lock that is left to expire')], {nodes: 1, lastNode: 'healthy'}));
+    expectNoGrowthInThread({
+      titles: ['a lock that is left to expire'],
+      condition: {nodes: 1, lastNode: 'healthy'},
+    }));
 });
 
 for (const [client, open] of IOREDIS.slice(0, 1)) {

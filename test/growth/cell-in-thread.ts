@@ -1,0 +1,22 @@
+import {expect} from 'chai';
+import {once} from 'node:events';
+import {Worker} from 'node:worker_threads';
+
+import type {Condition} from './conditions.js';
+
+export interface VirtualCell {
+  /** The titles of the endings. */
+  readonly titles: readonly string[];
+  readonly condition: Condition;
+  readonly maxRounds?: number | undefined;
+}
+
+/**
+ * Runs a cell in a thread with a heap of its own. In the process of mocha, each count would include
+ * what earlier test files have left, and could take so long that the test times out.
+ */
+export async function expectNoGrowthInThread(cell: VirtualCell): Promise<void> {
+  const program = new URL('workers/virtual-cell.worker.js', import.meta.url);
+  const [exitCode] = await once(new Worker(program, {workerData: cell}), 'exit');
+  expect(exitCode, 'the exit code of the thread').to.equal(0);
+}
