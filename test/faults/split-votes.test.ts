@@ -6,6 +6,28 @@ import {at} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
 import {Dice} from '../simulation/dice.js';
 
+describe('a caller of a semaphore', () => {
+  const nodes = new MemoryNodes();
+
+  it('gets a free permit at once when the holder of another permit has only two of three nodes', async () => {
+    const holder = nodes.start({ttlMs: 10_000});
+    holder.cut(0);
+    await holder.run((locker) => locker.semaphore('a', {permits: 2}).acquire());
+
+    // The random number decides which permit is tried first.
+    for (const random of [0.4, 0.9]) {
+      const caller = nodes.start({random: () => random, timeoutMs: 50});
+      caller.slow([1, 2], {delayMs: 2});
+
+      const result = await caller.run((locker) =>
+        locker.semaphore('a', {permits: 2}).using(() => 'ran'),
+      );
+
+      expect(result).to.equal('ran');
+    }
+  });
+});
+
 describe('a call that does not wait reports a lock as busy', () => {
   const nodes = new MemoryNodes();
 
