@@ -32,13 +32,38 @@ interface Trouble {
   readonly title: string;
   /** The only topology that can have this trouble. */
   readonly only?: Topology;
-  /** Whether locks cannot be expected to survive this trouble with a form and its options. */
-  readonly rulesOut?: (form: Form, options: ReconnectOptions) => boolean;
+  /** Whether the client itself fails in this trouble, so that a row cannot keep its promise. */
+  readonly rulesOut?: (form: Form, row: Row) => boolean;
   /** What is down between `begin` and `end`. */
   readonly down: 'all servers' | 'the master' | 'nothing';
   begin(servers: Servers): Promise<void>;
   end(servers: Servers): Promise<void>;
 }
+
+interface Row {
+  readonly options: ReconnectOptions;
+  readonly promise: string;
+  readonly run: (subject: Subject) => Promise<void>;
+}
+
+/**
+ * Early Cluster clients of the package redis never find the new master after a crash. holdfast warns
+ * of those before 5.5, and the manual rules out those before 6.0 that have no offline queue.
+ */
+const missesNewMaster = ({family, topology, installed}: Form, {options}: Row): boolean =>
+  family === 'redis' &&
+  topology === 'Cluster' &&
+  !isAtLeast(installed, options === NO_OFFLINE_QUEUE ? '6.0' : '5.5');
+
+/**
+ * If the sentinel has not noticed a crash yet, an early Sentinel client of the package redis connects
+ * to the dead master again and again. Its `destroy` waits for that, also without holdfast.
+ */
+const mayNeverClose = ({family, topology, installed}: Form, {run}: Row): boolean =>
+  run === stopsLocking &&
+  family === 'redis' &&
+  topology === 'Sentinel' &&
+  !isAtLeast(installed, '6.2');
 
 const TROUBLES: readonly Trouble[] = [
   {
@@ -59,12 +84,7 @@ const TROUBLES: readonly Trouble[] = [
   },
   {
     title: 'a fail-over after a crash',
-    // Earlier clients never find the new master. holdfast warns of those before 5.5, and the manual
-    // rules out those before 6.0 that have no offline queue.
-    rulesOut: ({family, topology, installed}, options) =>
-      family === 'redis' &&
-      topology === 'Cluster' &&
-      !isAtLeast(installed, options === NO_OFFLINE_QUEUE ? '6.0' : '5.5'),
+    rulesOut: (form, row) => missesNewMaster(form, row) || mayNeverClose(form, row),
     down: 'the master',
     begin: (servers) => servers.crashMaster(),
     end: (servers) => servers.failOver(),
@@ -179,7 +199,7 @@ async function stopsLocking({scene, trouble, form, options}: Subject): Promise<v
   if (trouble.down !== 'nothing') expect(String(error)).to.include(CLOSED);
 }
 
-const ROWS = [
+const ROWS: readonly Row[] = [
   ...RECONNECT_OPTIONS.map((options) =>
     options.neverReconnects === true
       ? {options, promise: 'gives no lock a second holder', run: keepsExclusion}
@@ -198,9 +218,7 @@ export function describeReconnecting(
 ): void {
   for (const trouble of TROUBLES) {
     const cellsOf = (form: Form): readonly Cell[] =>
-      ROWS.filter(
-        ({options}) => hasOptions(form, options) && trouble.rulesOut?.(form, options) !== true,
-      )
+      ROWS.filter((row) => hasOptions(form, row.options) && trouble.rulesOut?.(form, row) !== true)
         .filter(({options}) => isChosen({trouble: trouble.title, form, options: options.title}))
         .map(({options, promise, run}) => ({
           title: `${form.title} with ${options.title} ${promise}`,
