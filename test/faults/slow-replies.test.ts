@@ -37,6 +37,13 @@ for (const count of [1, 3]) {
       await nodes?.stop();
     });
 
+    /** Returns another locker that has logged in, which takes new clients about half a second. */
+    async function otherLocker(): Promise<Locker> {
+      const other = new Locker(nodes.connectThroughProxies(), {ttlMs: TTL_MS});
+      await other.using(newName(), {ttlMs: 10 * TTL_MS}, () => {});
+      return other;
+    }
+
     it('grant, extend and release locks at the first attempt', async () => {
       const lock = await locker.tryAcquire(newName());
       await lock?.extend();
@@ -60,7 +67,7 @@ for (const count of [1, 3]) {
     });
 
     together('are not taken for down while somebody else holds the lock', async () => {
-      await using other = new Locker(nodes.connectThroughProxies(), {ttlMs: TTL_MS});
+      await using other = await otherLocker();
       const name = newName();
       await using _ = await locker.acquire(name);
       const warnings: unknown[] = [];
@@ -82,7 +89,7 @@ for (const count of [1, 3]) {
     together(
       'are not taken for down when the lock is passed on just before the timeout',
       async () => {
-        await using other = new Locker(nodes.connectThroughProxies(), {ttlMs: TTL_MS});
+        await using other = await otherLocker();
         const name = newName();
         const lock = await locker.acquire(name);
         const next = other.acquire(name);
