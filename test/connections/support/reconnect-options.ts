@@ -1,5 +1,4 @@
 // The options with which an application tells its client what to do when a connection breaks.
-import {isAtLeast} from '../../clients/support/packages.js';
 import type {Form, Settings} from './forms.js';
 
 export interface ReconnectOptions {
@@ -54,10 +53,8 @@ export const RECONNECT_OPTIONS: readonly ReconnectOptions[] = [
   {
     title: 'a strategy that gives up',
     settings: GIVING_UP,
-    // The manual rules this out for `createCluster`, and for a pool before version 6.4. Those stay
-    // open without connections.
-    isFor: ({family, topology, isPool, installed}) =>
-      isPool ? isAtLeast(installed, '6.4') : family !== 'redis' || topology !== 'Cluster',
+    // The manual rules this out for `createCluster`, whose client stays open without connections.
+    isFor: ({family, topology}) => family !== 'redis' || topology !== 'Cluster',
     givesUp: true,
   },
   {

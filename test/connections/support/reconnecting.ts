@@ -65,9 +65,14 @@ const mayNeverClose = ({family, topology, installed}: Form, {run}: Row): boolean
   topology === 'Sentinel' &&
   !isAtLeast(installed, '6.2');
 
+/** The manual says that a pool before version 6.4 stops working for good when it has given up. */
+const staysDead = ({isPool, installed}: Form, {options}: Row): boolean =>
+  isPool && options.givesUp === true && !isAtLeast(installed, '6.4');
+
 const TROUBLES: readonly Trouble[] = [
   {
     title: 'an outage',
+    rulesOut: staysDead,
     down: 'all servers',
     async begin(servers) {
       await servers.closeAddress();
@@ -78,13 +83,15 @@ const TROUBLES: readonly Trouble[] = [
   {
     title: 'an outage behind a proxy that accepts connections',
     only: 'server',
+    rulesOut: staysDead,
     down: 'all servers',
     begin: (servers) => servers.shutDown(),
     end: (servers) => servers.restart(),
   },
   {
     title: 'a fail-over after a crash',
-    rulesOut: (form, row) => missesNewMaster(form, row) || mayNeverClose(form, row),
+    rulesOut: (form, row) =>
+      missesNewMaster(form, row) || mayNeverClose(form, row) || staysDead(form, row),
     down: 'the master',
     begin: (servers) => servers.crashMaster(),
     end: (servers) => servers.failOver(),
