@@ -1,0 +1,87 @@
+import {expect} from 'chai';
+import {QuorumError, type OnceOptions} from 'holdfast';
+
+import {MemoryNodes, type Process} from '../support/memory-nodes.js';
+import {rejectionOf} from '../support/rejection.js';
+
+/** The timers of a timeout may add a few milliseconds. */
+const SLACK_MS = 5;
+
+const work = (): string => 'own';
+
+describe('the signal and the timeout of a caller of `once` on a distant server', () => {
+  const memory = new MemoryNodes();
+  let one: Process;
+
+  beforeEach(async () => {
+    one = memory.start({ttlMs: 60_000}, memory.all.slice(0, 1));
+    await one.run((locker) => locker.once('earlier', work));
+  });
+
+  const call = (options: OnceOptions<string>): Promise<string> =>
+    one.machine.run(() => one.locker.once('a', work, options));
+
+  /** Returns what a promise settles with, and how long that takes from now. */
+  async function timed<T>(promise: Promise<T>): Promise<{value: T; ms: number}> {
+    const startedAt = memory.clock.monotonic();
+    const value = await memory.clock.until(promise);
+    return {value, ms: memory.clock.monotonic() - startedAt};
+  }
+
+  it('end its wait when its turn to lead comes before the reply to its read', async () => {
+    one.holdRepliesMs = 400;
+    const leaving = new AbortController();
+    void rejectionOf(call({timeoutMs: 30}));
+    await memory.clock.advance(2);
+    const following = rejectionOf(call({signal: leaving.signal}));
+    const last = call({});
+    await memory.clock.advance(100);
+
+    leaving.abort(new Error('left'));
+    const {value, ms} = await timed(following);
+
+    expect(value).to.equal(leaving.signal.reason);
+    expect(ms).to.be.below(SLACK_MS);
+    expect(await memory.clock.until(last)).to.equal('own');
+  });
+
+  it('end its wait for a read that it shares with a more patient caller', async () => {
+    one.holdRepliesMs = 400;
+    void rejectionOf(call({timeoutMs: 30}));
+    await memory.clock.advance(2);
+    const leaving = new AbortController();
+    const following = one.machine.run(() => {
+      // This caller sends the read for both, and leaves before the turn to lead is passed on.
+      void rejectionOf(one.locker.once('a', work, {signal: leaving.signal}));
+      const calling = one.locker.once('a', work, {timeoutMs: 100});
+      leaving.abort();
+      return rejectionOf(calling);
+    });
+
+    const {value, ms} = await timed(following);
+
+    expect(value).to.be.an.instanceOf(QuorumError);
+    expect(ms).to.be.below(100 + SLACK_MS);
+  });
+
+  // Three round trips take 1200 ms: the first read, the acquisition and the second read.
+  it('end its wait for the release of a lock that was lost before the work began', async () => {
+    one.holdRepliesMs = 400;
+
+    const {value, ms} = await timed(rejectionOf(call({ttlMs: 700, timeoutMs: 1300})));
+
+    expect(value).to.be.an.instanceOf(QuorumError);
+    expect(ms).to.be.below(1300 + SLACK_MS);
+  });
+
+  it('end its wait for the release when the second read finds a result', async () => {
+    const other = memory.start({}, memory.all.slice(0, 1));
+    one.holdRepliesMs = 400;
+    void other.machine.sleep(100).then(() => other.locker.once('a', () => 'shared'));
+
+    const {value, ms} = await timed(call({timeoutMs: 1300}));
+
+    expect(value).to.equal('shared');
+    expect(ms).to.be.below(1300 + SLACK_MS);
+  });
+});
