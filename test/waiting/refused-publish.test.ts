@@ -3,6 +3,7 @@ import {expect} from 'chai';
 import {Locker, type RedisClient} from 'holdfast';
 import {Machine} from 'holdfast/testing';
 
+import {freshCopy} from '../support/fresh-copy.js';
 import {MemoryNodes} from '../support/memory-nodes.js';
 import {at, Nodes, queueKeyOf} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
@@ -10,13 +11,13 @@ import {until} from '../support/until.js';
 import {nextWarning} from '../support/warning.js';
 
 describe('where scripts may not publish', () => {
-  // This test comes first, because a process prints the warning only once.
   it('a waiter gets the lock, and a warning with the error of the server', async function () {
     await ownServersOnly.call(this);
     await using nodes = await Nodes.start(1);
     await nodes.redis(0).call('ACL', 'SETUSER', 'default', '-publish');
-    await using holder = new Locker(nodes.connect());
-    await using waiter = new Locker(nodes.connect(), {timeoutMs: 60_000});
+    const {Locker: FreshLocker} = freshCopy();
+    await using holder = new FreshLocker(nodes.connect());
+    await using waiter = new FreshLocker(nodes.connect(), {timeoutMs: 60_000});
     const lock = await holder.acquire('a');
 
     const waiting = waiter.acquire('a');

@@ -1,6 +1,8 @@
 import {expect} from 'chai';
+import {Locker} from 'holdfast';
 
 import {DEAD, HALF_DEAD, UNCOUNTED} from '../support/faulty-subscriber.js';
+import {freshCopy} from '../support/fresh-copy.js';
 import {MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {at} from '../support/nodes.js';
 import {nextWarning} from '../support/warning.js';
@@ -12,8 +14,8 @@ const NOTIFIED_MS = 10;
 
 describe('a subscription that does not work', () => {
   const memory = new MemoryNodes();
-  const start = (nodes = 1): Process =>
-    memory.start({ttlMs: 60_000, timeoutMs: Infinity}, memory.all.slice(0, nodes));
+  const start = (nodes = 1, Version = Locker): Process =>
+    memory.start({ttlMs: 60_000, timeoutMs: Infinity}, memory.all.slice(0, nodes), Version);
 
   /** Starts a process whose subscription has been open for a while, and stays open. */
   async function startSubscribed(nodes = 1): Promise<Process> {
@@ -50,9 +52,8 @@ describe('a subscription that does not work', () => {
     return memory.clock.until(Promise.all(all));
   }
 
-  // This test comes first, because a process prints the warning only once.
   it('causes a warning if new ones do not deliver either, and is replaced ever less often', async () => {
-    const [holder, waiter] = [start(), start()];
+    const [holder, waiter] = [start(), start(1, freshCopy().Locker)];
     const subscriber = at(waiter.subscribers, 0);
     subscriber.faultOfNew = DEAD;
     const warning = nextWarning();
