@@ -199,8 +199,12 @@ export class Holders {
     return this.#model.entries.filter((other) => {
       if (other === entry || entry.rivalry(other).length === 0) return false;
       const until = Math.max(other.endedAt, other.closedUntil + lateMs, other.freeFrom);
-      // A release may not arrive, so that the lock stays closed for its TTL.
-      const isOver = until + surroundings.messageMs < entry.startedAt && !troubles.disturbed(other);
+      // A release may not arrive, so that the lock stays closed for its TTL. An unconfirmed release
+      // is still on its way when its call ends.
+      const {confirmRelease = true} = other.claim?.terms ?? {};
+      const endedAt = other.endedAt + (confirmRelease ? 0 : surroundings.messageMs);
+      const wasDisturbed = troubles.disturbed({startedAt: other.startedAt, endedAt});
+      const isOver = until + surroundings.messageMs < entry.startedAt && !wasDisturbed;
       return other.startedAt <= entry.endedAt && !isOver;
     });
   }
