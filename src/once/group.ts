@@ -54,16 +54,12 @@ export class Group {
     return call.outcome;
   }
 
-  /** Waits for the leader. Rejects when `deadline` ends before, and closes `deadline`. */
+  /** Waits for the leader. Rejects when `deadline` ends before. */
   follow(deadline: Deadline): Promise<OnceOutcome | typeof YOUR_TURN> {
     return new Promise((resolve, reject) => {
-      const follower: Follower = (news) => {
-        deadline.close();
-        resolve(news);
-      };
-      this.#followers.add(follower);
+      this.#followers.add(resolve);
       deadline.onEnd = (reason) => {
-        this.#followers.delete(follower);
+        this.#followers.delete(resolve);
         reject(reason);
       };
     });

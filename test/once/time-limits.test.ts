@@ -1,7 +1,7 @@
 import {expect} from 'chai';
 import {QuorumError, type OnceOptions} from 'holdfast';
 
-import {MemoryNodes, type Process} from '../support/memory-nodes.js';
+import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {rejectionOf} from '../support/rejection.js';
 
 /** The timers of a timeout may add a few milliseconds. */
@@ -64,6 +64,27 @@ describe('the signal and the timeout of a caller of `once` on a distant server',
     expect(ms).to.be.below(100 + SLACK_MS);
   });
 
+  it('end its wait for its read when its leader has a result already', async () => {
+    const other = memory.start({}, memory.all.slice(0, 1));
+    void other.machine.run(() => other.locker.once('a', () => other.machine.sleep(100)));
+    await memory.clock.advance(10);
+    void call({});
+    await memory.clock.advance(20);
+    // Only the read of the follower is slow.
+    one.holdRepliesMs = 450;
+    const leaving = new AbortController();
+    const following = rejectionOf(call({signal: leaving.signal}));
+    await memory.clock.advance(3);
+    one.holdRepliesMs = 0;
+    await memory.clock.advance(300);
+
+    leaving.abort(new Error('left'));
+    const {value, ms} = await timed(following);
+
+    expect(value).to.equal(leaving.signal.reason);
+    expect(ms).to.be.below(SLACK_MS);
+  });
+
   // Three round trips take 1200 ms: the first read, the acquisition and the second read.
   it('end its wait for the release of a lock that was lost before the work began', async () => {
     one.holdRepliesMs = 400;
@@ -83,5 +104,25 @@ describe('the signal and the timeout of a caller of `once` on a distant server',
 
     expect(value).to.equal('shared');
     expect(ms).to.be.below(1300 + SLACK_MS);
+  });
+
+  it('do not end its wait for the release after its work has run', async () => {
+    one.slow([0], {delayMs: 400});
+
+    expect(await memory.clock.until(call({timeoutMs: 1300}))).to.equal('own');
+
+    expect(await memory.send('EXISTS', KEY)).to.deep.equal([0, 0, 0]);
+  });
+
+  it('alone end a wait for a release, so `close` waits for the release of a lock that was lost before the work', async () => {
+    one.holdRepliesMs = 400;
+    void rejectionOf(call({ttlMs: 790}));
+    await memory.clock.advance(1150);
+    one.slow([0], {delayMs: 300});
+    await memory.clock.advance(70);
+
+    await one.run((locker) => locker.close());
+
+    expect(await memory.send('EXISTS', KEY)).to.deep.equal([0, 0, 0]);
   });
 });
