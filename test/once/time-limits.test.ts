@@ -1,5 +1,6 @@
 import {expect} from 'chai';
 import {QuorumError, type OnceOptions} from 'holdfast';
+import {getEventListeners} from 'node:events';
 
 import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {rejectionOf} from '../support/rejection.js';
@@ -8,6 +9,7 @@ import {rejectionOf} from '../support/rejection.js';
 const SLACK_MS = 5;
 
 const work = (): string => 'own';
+const fail = (): string => expect.fail('the work fails');
 
 describe('the signal and the timeout of a caller of `once` on a distant server', () => {
   const memory = new MemoryNodes();
@@ -114,15 +116,32 @@ describe('the signal and the timeout of a caller of `once` on a distant server',
     expect(await memory.send('EXISTS', KEY)).to.deep.equal([0, 0, 0]);
   });
 
-  it('alone end a wait for a release, so `close` waits for the release of a lock that was lost before the work', async () => {
+  it('do not keep `close` from waiting for the release after the caller has left', async () => {
     one.holdRepliesMs = 400;
-    void rejectionOf(call({ttlMs: 790}));
+    const leaving = new AbortController();
+    const calling = rejectionOf(call({ttlMs: 790, signal: leaving.signal}));
     await memory.clock.advance(1150);
+    // The lock is lost by now, and its release will be on its way for a while.
     one.slow([0], {delayMs: 300});
     await memory.clock.advance(70);
 
+    leaving.abort(new Error('left'));
+    const {value, ms} = await timed(calling);
     await one.run((locker) => locker.close());
 
+    expect(value).to.equal(leaving.signal.reason);
+    expect(ms).to.be.below(SLACK_MS);
     expect(await memory.send('EXISTS', KEY)).to.deep.equal([0, 0, 0]);
   });
+
+  for (const [ending, ownWork] of Object.entries({returns: work, throws: fail})) {
+    it(`leave no listener behind when the work of its leader ${ending}`, async () => {
+      const {signal} = new AbortController();
+      const leading = one.machine.run(() => one.locker.once('a', ownWork));
+
+      await memory.clock.until(Promise.allSettled([leading, call({signal})]));
+
+      expect(getEventListeners(signal, 'abort')).to.deep.equal([]);
+    });
+  }
 });
