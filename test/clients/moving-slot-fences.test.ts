@@ -1,0 +1,108 @@
+// While a slot moves, a lock is set by one script and gets its fencing token from a second one. A
+// real Cluster cannot be made to run a third script between the two, so these clients are fakes.
+import {expect} from 'chai';
+import {Locker, type Lock} from 'holdfast';
+import type {MemoryRedis} from 'holdfast/testing';
+
+import {Deferred} from '../support/deferred.js';
+import {KEY, MemoryNodes} from '../support/memory-nodes.js';
+import {at} from '../support/nodes.js';
+import {rejectionOf} from '../support/rejection.js';
+
+/** What a script call has as its keys. */
+type Keys = 'several' | 'the lock' | 'the counter';
+
+type Delay = (keys: Keys) => Promise<unknown> | undefined;
+
+/** Returns a Cluster client that waits for `delay` before it sends a script of a lock. */
+const clusterClient = (redis: MemoryRedis, delay: Delay) => ({
+  isCluster: true,
+  async send(command: string, args: string[]) {
+    const [script = '', keyCount, firstKey = ''] = args;
+    const isLockScript = command.startsWith('EVAL') && script !== 'return 1';
+    const onlyKey = firstKey.endsWith(':fence') ? 'the counter' : 'the lock';
+    if (isLockScript) await delay(keyCount === '1' ? onlyKey : 'several');
+    return redis.send(command, args);
+  },
+});
+
+const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
+/** Returns a locker whose first script gets through just before the script for the counter. */
+function overtakenLocker(redis: MemoryRedis): Locker {
+  const isLockSet = new Deferred<void>();
+  const client = clusterClient(redis, (keys) => {
+    if (keys === 'several') return isLockSet.promise;
+    if (keys === 'the lock') return undefined;
+    isLockSet.resolve();
+    return sleep(10);
+  });
+  return new Locker(client);
+}
+
+describe('a lock that is acquired with one key at a time', () => {
+  const memory = new MemoryNodes();
+
+  describe('while its client still repeats the script with several keys', () => {
+    let previous: Lock;
+
+    // The server also learns the script that way.
+    beforeEach(async () => {
+      previous = await memory.start({}, memory.all.slice(0, 1)).acquire();
+      await memory.clock.until(previous.release());
+    });
+
+    it('has a larger fencing token than the previous holder', async () => {
+      const lock = await memory.clock.until(overtakenLocker(at(memory.all, 0)).acquire('a'));
+
+      expect(lock.fence).to.be.above(previous.fence);
+    });
+
+    it('has a fencing token if there is no counter yet', async () => {
+      const lock = await memory.clock.until(overtakenLocker(at(memory.all, 0)).acquire('unused'));
+
+      expect(lock.fence).to.be.above(0);
+    });
+
+    const moments = {'before the reply for the counter': 10, 'after that reply': 150};
+    for (const [moment, lateMs] of Object.entries(moments)) {
+      it(`is released again if its caller gives up, and that script sets it ${moment}`, async () => {
+        const redis = at(memory.all, 0);
+        const leaving = new AbortController();
+        const hasLeft = new Deferred<void>();
+        const client = clusterClient(redis, (keys) => {
+          if (keys === 'several') return hasLeft.promise.then(() => sleep(lateMs));
+          if (keys === 'the lock') return undefined;
+          leaving.abort();
+          hasLeft.resolve();
+          return sleep(20);
+        });
+        const locker = new Locker(client);
+
+        await memory.clock.until(rejectionOf(locker.acquire('a', {signal: leaving.signal})));
+        await memory.clock.advance(200);
+
+        expect(await redis.send('EXISTS', [KEY])).to.equal(0);
+      });
+    }
+  });
+
+  it('gets its fencing token from a Cluster that fails in between, and is back after 6 s', async () => {
+    const refusals = ['TRYAGAIN Multiple keys request during rehashing of slot'];
+    let isBack = false;
+    const failing = clusterClient(at(memory.all, 0), async (keys) => {
+      if (isBack || keys === 'the lock') return;
+      throw new Error(refusals.shift() ?? 'CLUSTERDOWN The cluster is down');
+    });
+    const healthy = clusterClient(at(memory.all, 1), () => undefined);
+    // The vote waits for this node, and sends its request to the failing node again and again.
+    const silent = {isCluster: true, send: () => new Deferred().promise};
+    const options = {ttlMs: 60_000, timeoutMs: 10_000};
+    const locker = new Locker([failing, healthy, silent], options);
+    setTimeout(() => (isBack = true), 6000);
+
+    const lock = await memory.clock.until(locker.acquire('a'));
+
+    expect(lock.fence).to.be.above(0);
+  });
+});
