@@ -1,5 +1,5 @@
-// While a slot moves, a lock is set by one script and gets its fencing token from a second one. A
-// real Cluster cannot be made to run a third script between the two, so these clients are fakes.
+// While a slot moves, a lock is set by one script and gets its fencing token from a second one.
+// These clients are fakes, so that a test can choose the order of the scripts.
 import {expect} from 'chai';
 import {Locker, type Lock} from 'holdfast';
 import type {MemoryRedis} from 'holdfast/testing';
@@ -10,7 +10,13 @@ import {at} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
 
 /** What a script call has as its keys. */
-type Keys = 'several' | 'the lock' | 'the counter';
+type Keys = 'several' | 'the lock' | 'the counter' | 'the queue';
+
+function keysOf([, count, first = '']: readonly string[]): Keys {
+  if (count !== '1') return 'several';
+  if (first.endsWith(':fence')) return 'the counter';
+  return first.endsWith(':queue') ? 'the queue' : 'the lock';
+}
 
 type Delay = (keys: Keys) => Promise<unknown> | undefined;
 
@@ -18,10 +24,8 @@ type Delay = (keys: Keys) => Promise<unknown> | undefined;
 const clusterClient = (redis: MemoryRedis, delay: Delay) => ({
   isCluster: true,
   async send(command: string, args: string[]) {
-    const [script = '', keyCount, firstKey = ''] = args;
-    const isLockScript = command.startsWith('EVAL') && script !== 'return 1';
-    const onlyKey = firstKey.endsWith(':fence') ? 'the counter' : 'the lock';
-    if (isLockScript) await delay(keyCount === '1' ? onlyKey : 'several');
+    const isLockScript = command.startsWith('EVAL') && args[0] !== 'return 1';
+    if (isLockScript) await delay(keysOf(args));
     return redis.send(command, args);
   },
 });
@@ -64,8 +68,12 @@ describe('a lock that is acquired with one key at a time', () => {
       expect(lock.fence).to.be.above(0);
     });
 
-    const moments = {'before the reply for the counter': 10, 'after that reply': 150};
-    for (const [moment, lateMs] of Object.entries(moments)) {
+    const moments = [
+      {moment: 'before the reply for the counter', lateMs: 10, queueMs: 0},
+      {moment: 'between the two steps of the release', lateMs: 10, queueMs: 60},
+      {moment: 'after all other replies', lateMs: 150, queueMs: 0},
+    ];
+    for (const {moment, lateMs, queueMs} of moments) {
       it(`is released again if its caller gives up, and that script sets it ${moment}`, async () => {
         const redis = at(memory.all, 0);
         const leaving = new AbortController();
@@ -73,6 +81,7 @@ describe('a lock that is acquired with one key at a time', () => {
         const client = clusterClient(redis, (keys) => {
           if (keys === 'several') return hasLeft.promise.then(() => sleep(lateMs));
           if (keys === 'the lock') return undefined;
+          if (keys === 'the queue') return sleep(queueMs);
           leaving.abort();
           hasLeft.resolve();
           return sleep(20);
@@ -85,6 +94,23 @@ describe('a lock that is acquired with one key at a time', () => {
         expect(await redis.send('EXISTS', [KEY])).to.equal(0);
       });
     }
+
+    it('is released if that script gets it after the caller has found it busy', async () => {
+      const redis = at(memory.all, 0);
+      await redis.send('SET', [KEY, 'another holder', 'PX', '60000']);
+      const isFree = new Deferred<void>();
+      const client = clusterClient(redis, (keys) =>
+        keys === 'several' ? isFree.promise : undefined,
+      );
+      const lock = await memory.clock.until(new Locker(client).tryAcquire('a'));
+
+      await redis.send('DEL', [KEY]);
+      isFree.resolve();
+      await memory.clock.advance(200);
+
+      expect(lock).to.equal(undefined);
+      expect(await redis.send('EXISTS', [KEY])).to.equal(0);
+    });
   });
 
   it('gets its fencing token from a Cluster that fails in between, and is back after 6 s', async () => {
