@@ -62,6 +62,15 @@ describe('a lock that is acquired with one key at a time', () => {
       expect(lock.fence).to.be.above(previous.fence);
     });
 
+    it('stays with its holder when the reply to that script is reported', async () => {
+      const redis = at(memory.all, 0);
+      const lock = await memory.clock.until(overtakenLocker(redis).acquire('a'));
+
+      await memory.clock.advance(200);
+
+      expect(await redis.send('GET', [KEY])).to.equal(lock.token);
+    });
+
     it('has a fencing token if there is no counter yet', async () => {
       const lock = await memory.clock.until(overtakenLocker(at(memory.all, 0)).acquire('unused'));
 
@@ -94,6 +103,46 @@ describe('a lock that is acquired with one key at a time', () => {
         expect(await redis.send('EXISTS', [KEY])).to.equal(0);
       });
     }
+
+    it('is released again without waiting for the hanging step of another lock', async () => {
+      const redis = at(memory.all, 0);
+      const mayRun = new Deferred<void>();
+      const hangs = [undefined, new Deferred().promise];
+      const client = clusterClient(redis, (keys) => {
+        if (keys === 'several') return mayRun.promise;
+        return keys === 'the lock' ? hangs.shift() : undefined;
+      });
+      const locker = new Locker(client);
+      const acquiring = locker.acquire('{shop}:a');
+      void locker.acquire('{shop}:b').catch(() => {});
+      const lock = await memory.clock.until(acquiring);
+      await memory.clock.until(lock.release());
+
+      mayRun.resolve();
+      await memory.clock.advance(50);
+
+      expect(await redis.send('EXISTS', ['lock:{shop}:a'])).to.equal(0);
+    });
+
+    it('is released again without waiting for its own hanging step if its caller has left', async () => {
+      const redis = at(memory.all, 0);
+      const leaving = new AbortController();
+      const mayRun = new Deferred<void>();
+      const client = clusterClient(redis, (keys) => {
+        if (keys === 'several') return mayRun.promise;
+        if (keys !== 'the counter') return undefined;
+        leaving.abort();
+        return new Deferred().promise;
+      });
+      const acquiring = new Locker(client).acquire('a', {signal: leaving.signal});
+      await memory.clock.until(rejectionOf(acquiring));
+      await memory.clock.advance(10);
+
+      mayRun.resolve();
+      await memory.clock.advance(50);
+
+      expect(await redis.send('EXISTS', [KEY])).to.equal(0);
+    });
 
     it('is released if that script gets it after the caller has found it busy', async () => {
       const redis = at(memory.all, 0);
