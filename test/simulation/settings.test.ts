@@ -28,7 +28,9 @@ async function violations(versions: readonly (typeof Locker)[], nodes: number): 
   return found;
 }
 
-describe('processes with different settings exclude each other', () => {
+describe('processes with different settings exclude each other', function () {
+  this.timeout(300_000);
+
   it('while `quorum` changes', async () => {
     const versions = [Locker, lockerOn([0, 1, 2])];
     expect(await violations(versions, 3)).to.deep.equal([]);
