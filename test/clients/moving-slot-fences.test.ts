@@ -144,6 +144,34 @@ describe('a lock that is acquired with one key at a time', () => {
       expect(await redis.send('EXISTS', [KEY])).to.equal(0);
     });
 
+    it('is released if that script gets it while the reply "busy" is on its way', async () => {
+      const redis = at(memory.all, 0);
+      const names = ['{shop}:stays-busy', '{shop}:freed'];
+      const freedKey = 'lock:{shop}:freed';
+      for (const name of names) await redis.send('SET', [`lock:${name}`, 'other', 'PX', '60000']);
+      const isFree = new Deferred<void>();
+      const client = clusterClient(redis, (keys) =>
+        keys === 'several' ? isFree.promise : undefined,
+      );
+      const locker = new Locker({
+        ...client,
+        async send(command: string, args: string[]) {
+          const reply = await client.send(command, args);
+          if (isFree.isSettled || args[2] !== freedKey) return reply;
+          await redis.send('DEL', [freedKey]);
+          isFree.resolve();
+          return sleep(20).then(() => reply);
+        },
+      });
+
+      const trying = Promise.all(names.map((name) => locker.tryAcquire(name)));
+      const locks = await memory.clock.until(trying);
+      await memory.clock.advance(200);
+
+      expect(locks).to.deep.equal([undefined, undefined]);
+      expect(await redis.send('EXISTS', [freedKey])).to.equal(0);
+    });
+
     it('is released if that script gets it after the caller has found it busy', async () => {
       const redis = at(memory.all, 0);
       await redis.send('SET', [KEY, 'another holder', 'PX', '60000']);
