@@ -1,0 +1,50 @@
+import {expect} from 'chai';
+import {Locker} from 'holdfast';
+import {once} from 'node:events';
+
+import {MemoryNodes} from '../support/memory-nodes.js';
+import {at} from '../support/nodes.js';
+
+const TTL_MS = 1000;
+
+describe('the error of a lock whose renewals fail', () => {
+  const memory = new MemoryNodes();
+
+  /**
+   * Resolves to the error after renewals that fail with these messages. The last failure comes
+   * after a block of the event loop, and before the timer that would report the loss.
+   */
+  async function errorAfter(messages: string[], blockMs: number): Promise<string> {
+    const {clock} = memory;
+    let isFailing = false;
+    let blockedMs = 0;
+    async function send(command: string, args: string[]): Promise<unknown> {
+      if (!isFailing) return at(memory.all, 0).send(command, args);
+      const message = messages.shift();
+      if (message === undefined) return new Promise(() => {});
+      if (messages.length === 0) blockedMs = blockMs;
+      throw new Error(message);
+    }
+    const clocks = {
+      monotonic: () => clock.monotonic() + blockedMs,
+      wall: () => clock.wall() + blockedMs,
+    };
+    const lock = await clock.until(new Locker({send}, {ttlMs: TTL_MS, clocks}).acquire('a'));
+
+    isFailing = true;
+    await clock.until(once(lock.signal, 'abort'));
+    return String(lock.signal.reason.cause);
+  }
+
+  it('names the last failure before the deadline of the lock', async () => {
+    expect(await errorAfter(['ERR first', 'ERR second'], 0)).to.include('second');
+  });
+
+  it('does not name a failure after the deadline in its place', async () => {
+    expect(await errorAfter(['ERR first', 'ERR too late'], TTL_MS)).to.include('first');
+  });
+
+  it('names a failure after the deadline if there is no earlier one', async () => {
+    expect(await errorAfter(['ERR too late'], TTL_MS)).to.include('too late');
+  });
+});
