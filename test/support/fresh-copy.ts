@@ -2,7 +2,9 @@ import type * as holdfast from 'holdfast';
 import {createRequire} from 'node:module';
 import {dirname, sep} from 'node:path';
 
-const require = createRequire(import.meta.url);
+// From the root of the project, `holdfast` is the published bundle. The bundle is CommonJS, which
+// can be loaded anew. The ES modules that tests import cannot.
+const require = createRequire(new URL('../../../package.json', import.meta.url));
 
 /**
  * Loads a copy of the library that has not warned of anything yet. A copy emits most warnings only

@@ -1,0 +1,12 @@
+import {expect} from 'chai';
+import {Locker} from 'holdfast';
+
+import {freshCopy} from './fresh-copy.js';
+
+describe('a fresh copy of the library', () => {
+  it('shares no code with the imported library, or with an earlier copy', () => {
+    const classes = new Set([Locker, freshCopy().Locker, freshCopy().Locker]);
+
+    expect(classes.size).to.equal(3);
+  });
+});
