@@ -1,22 +1,24 @@
 import type * as holdfast from 'holdfast';
+import {cpSync, mkdtempSync, rmSync} from 'node:fs';
 import {createRequire} from 'node:module';
-import {dirname, sep} from 'node:path';
+import {join} from 'node:path';
+import {fileURLToPath} from 'node:url';
 
-// From the root of the project, `holdfast` is the published bundle. The bundle is CommonJS, which
-// can be loaded anew. The ES modules that tests import cannot.
-const require = createRequire(new URL('../../../package.json', import.meta.url));
+const COMPILED = fileURLToPath(new URL('../../', import.meta.url));
+
+const require = createRequire(import.meta.url);
 
 /**
  * Loads a copy of the library that has not warned of anything yet. A copy emits most warnings only
  * once, and mocha runs many files in one process, so an earlier file may have used a warning up.
  */
 export function freshCopy(): typeof holdfast {
-  const folder = dirname(require.resolve('holdfast')) + sep;
-  const loaded = Object.entries(require.cache).filter(([path]) => path.startsWith(folder));
-  for (const [path] of loaded) Reflect.deleteProperty(require.cache, path);
+  // Node.js loads an ES module only once for each path, so the files need new paths.
+  const folder = mkdtempSync(join(COMPILED, 'fresh-copy-'));
   try {
-    return require('holdfast');
+    cpSync(join(COMPILED, 'dist'), folder, {recursive: true});
+    return require(join(folder, 'index.js'));
   } finally {
-    Object.assign(require.cache, Object.fromEntries(loaded));
+    rmSync(folder, {recursive: true});
   }
 }
