@@ -10,20 +10,22 @@ import {until} from '../support/until.js';
 describe('a failed attempt whose connection breaks after Redis has granted the lock', () => {
   for (const lockDelayMs of [0, 200_000]) {
     it(`leaves a key that lives for one TTL and a lockDelayMs of ${lockDelayMs}`, async () => {
-      const [name, ttlMs] = [newName(), 100_000];
+      const [name, ttlMs] = [newName(), 300_000];
       await using nodes = await Nodes.start(1);
       const clients = nodes.connectThroughProxies({maxRetriesPerRequest: 0});
       // With this timeout, the attempt does not give up before the test breaks the connection.
-      await using locker = new Locker(clients, {ttlMs, nodeTimeoutMs: 3000});
+      await using locker = new Locker(clients, {ttlMs, nodeTimeoutMs: 60_000});
       await locker.using(newName('warm-up'), () => {});
+      const caller = new AbortController();
 
       nodes.proxy(0).drop('toClient');
-      const failure = rejectionOf(locker.tryAcquire(name, {lockDelayMs}));
+      const failure = rejectionOf(locker.tryAcquire(name, {lockDelayMs, signal: caller.signal}));
       await until(async () => (await nodes.count(keyOf(name))) === 1);
       nodes.proxy(0).refuse();
       nodes.proxy(0).cut();
+      caller.abort('enough');
 
-      expect(await failure).to.be.an.instanceOf(QuorumError);
+      expect(await failure).to.equal('enough');
       const keyMs = ttlMs + lockDelayMs;
       expect(await nodes.redis(0).pttl(keyOf(name))).to.be.within(keyMs - 60_000, keyMs);
     });
@@ -46,7 +48,8 @@ describe('a failed attempt whose request reaches Redis after its release', () =>
       const attempt = ann.machine.run(() => rejectionOf(ann.locker.tryAcquire('a', {lockDelayMs})));
       await memory.clock.advance(10);
       ann.slow([0], {delayMs: 1, isUnordered: true});
-      // Without a reply to the late request, no second release follows.
+      // The cut makes the attempt fail, and its release arrives after `mend`. The late request gets
+      // no reply, so the locker does not send that release again.
       ann.cut(0);
       const failure = await memory.clock.until(attempt);
       at(ann.links, 0).mend();
