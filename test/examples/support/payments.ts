@@ -1,7 +1,7 @@
 // The examples for Express, Fastify and NestJS have the same route, so they share their tests.
 
 import {expect} from 'chai';
-import {Locker} from 'holdfast';
+import {Locker, LockTimeoutError} from 'holdfast';
 import {Redis} from 'ioredis';
 import {readFile, writeFile} from 'node:fs/promises';
 import {Agent, request} from 'node:http';
@@ -208,9 +208,11 @@ export function describePayments(title: string, {folder, versions, exit = 0}: Fr
         await clickAndLeave(shop, '13');
 
         await shop.terminate();
-        expect(await locker.tryAcquire('invoice:13')).to.equal(undefined);
+        // A single try would come before the server has begun to close its locker.
+        const refusal = await rejectionOf(locker.acquire('invoice:13', {timeoutMs: 2000}));
         await finish('13');
 
+        expect(refusal).to.be.an.instanceOf(LockTimeoutError);
         expect(await shop.npm.exit).to.equal(exit);
         expect(await logOf('13')).to.deep.equal(['charge', 'paid']);
         expect(await redis.exists('lock:invoice:13')).to.equal(0);
