@@ -35,6 +35,11 @@ interface Pair {
 // because its waiters retry only after 240 ms or more.
 const MAX_HANDOVER_MS = 200;
 
+// On a busy machine, the requests alone can take that long. A failed measurement is therefore
+// repeated if one of its releases, which waits for no notification, was slow too.
+const SLOW_RELEASE_MS = 30;
+const MAX_MEASUREMENTS = 4;
+
 // A lock with this TTL expires during a check, unless its renewal works.
 const TTL_MS = 2000;
 
@@ -99,21 +104,13 @@ export function clientChecks<Client extends SupportedClient>(
       assert(await lock.release(), 'the release was not confirmed');
     }),
 
-    check('gives a released lock to a waiter at once', async ({one, other}) => {
-      const delays: number[] = [];
-      for (let round = 0; round < 5; round += 1) {
-        const name = newName();
-        const lock = await one.acquire(name);
-        const waiting = other.acquire(name);
-        while ((await one.inspect(name)).waiters === 0) await delay(5);
-        const releasedAt = performance.now();
-        await lock.release();
-        const next = await waiting;
-        delays.push(performance.now() - releasedAt);
-        await next.release();
+    check('gives a released lock to a waiter at once', async (pair) => {
+      for (let measurement = 1; ; measurement += 1) {
+        const {shortestMs, slowestReleaseMs} = await measureHandovers(pair);
+        if (shortestMs < MAX_HANDOVER_MS) return;
+        const mayRepeat = slowestReleaseMs > SLOW_RELEASE_MS && measurement < MAX_MEASUREMENTS;
+        assert(mayRepeat, `it took ${Math.round(shortestMs)} ms`);
       }
-      const shortest = Math.min(...delays);
-      assert(shortest < MAX_HANDOVER_MS, `it took ${Math.round(shortest)} ms`);
     }),
 
     check('extends a lock until it is released', async ({one, other}) => {
@@ -207,4 +204,29 @@ export function clientChecks<Client extends SupportedClient>(
       },
     ),
   ];
+}
+
+interface Handovers {
+  /** The shortest time from the start of a release until the waiter had the lock. */
+  readonly shortestMs: number;
+  readonly slowestReleaseMs: number;
+}
+
+/** Releases a lock five times while the other locker waits for that lock. */
+async function measureHandovers({one, other}: Pair): Promise<Handovers> {
+  let shortestMs = Infinity;
+  let slowestReleaseMs = 0;
+  for (let round = 0; round < 5; round += 1) {
+    const name = newName();
+    const lock = await one.acquire(name);
+    const waiting = other.acquire(name);
+    while ((await one.inspect(name)).waiters === 0) await delay(5);
+    const releasedAt = performance.now();
+    await lock.release();
+    slowestReleaseMs = Math.max(slowestReleaseMs, performance.now() - releasedAt);
+    const next = await waiting;
+    shortestMs = Math.min(shortestMs, performance.now() - releasedAt);
+    await next.release();
+  }
+  return {shortestMs, slowestReleaseMs};
 }

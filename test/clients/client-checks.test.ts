@@ -1,8 +1,11 @@
 import {expect} from 'chai';
+import type {RedisClient} from 'holdfast';
 import {clientChecks} from 'holdfast/testing';
 import {Redis} from 'ioredis';
 
 import {concurrentTests} from '../support/concurrent-tests.js';
+import {MemoryNodes} from '../support/memory-nodes.js';
+import {at} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startRedis} from '../support/servers/start-redis.js';
@@ -43,5 +46,38 @@ describe('the check of a client whose server does not reply', () => {
     const error = await rejectionOf(runWithMissedPauses(Infinity));
 
     expect(String(error)).to.include('no QuorumError');
+  });
+});
+
+describe('the check that a waiter gets a released lock at once', () => {
+  const memory = new MemoryNodes();
+
+  /** Runs the check with clients that poll, and whose requests each take `delayMs()`. */
+  function runWithDelay(delayMs: () => number): Promise<void> {
+    const send: RedisClient['send'] = async (command, args) => {
+      await new Promise((resolve) => setTimeout(resolve, delayMs()));
+      return at(memory.all, 0).send(command, args);
+    };
+    const checks = clientChecks({
+      connect: async () => ({send}),
+      disconnect: () => {},
+      send: (command, ...args) => send(command, args),
+    });
+    const check = checks.find(({name}) => name.includes('at once'));
+    return memory.clock.until((check ?? expect.fail('the check is missing')).run());
+  }
+
+  it('is repeated if the machine was busy for some seconds', async () => {
+    const calmAt = memory.clock.monotonic() + 8000;
+
+    const outcome = await runWithDelay(() => (memory.clock.monotonic() < calmAt ? 200 : 1));
+
+    expect(outcome).to.equal(undefined);
+  });
+
+  it('fails if the client is always slow', async () => {
+    const error = await rejectionOf(runWithDelay(() => 200));
+
+    expect(String(error)).to.match(/it took \d+ ms/);
   });
 });
