@@ -29,7 +29,10 @@ describe('where scripts may not publish', () => {
 
     expect(warning).to.have.property('code', 'HOLDFAST_CLIENT');
     expect(warning.message).to.include('waiters poll').and.include('+publish');
-    expect(warning).to.have.property('detail').that.includes('user');
+    // The wording of this error differs between versions of Redis.
+    expect(warning)
+      .to.have.property('detail')
+      .that.matches(/\buser\b/i);
     expect(await waiting).to.have.property('isHeld', true);
   });
 
