@@ -8,6 +8,7 @@ import {
   type TokenBucketOptions,
 } from 'holdfast/utilities';
 import {setImmediate as turn} from 'node:timers/promises';
+import {at} from '../support/nodes.js';
 import {until} from '../support/until.js';
 import {onServer, type ServerUnderTest} from './support/servers.js';
 
@@ -96,13 +97,17 @@ describe('the rate limits', () => {
     for (const options of buckets) {
       it(`tokenBucketRateLimit allows after exactly retryAfterMs: ${JSON.stringify(options)}`, async () => {
         for (let round = 0; round < 5; round += 1) {
-          let result = await tokenBucketRateLimit(server.redis, 'a', options);
-          for (let calls = 0; result.allowed && calls < 50; calls += 1) {
-            result = await tokenBucketRateLimit(server.redis, 'a', options);
-          }
-          await waitExactly(result.retryAfterMs);
+          const take = (): Promise<RateLimitResult> =>
+            tokenBucketRateLimit(server.redis, 'a', options);
+          let last = await take();
+          // The fastest bucket refills between two round trips, so only a burst can empty it.
+          await until(async () => {
+            last = at(await times(20, take), 19);
+            return !last.allowed;
+          });
+          await waitExactly(last.retryAfterMs);
 
-          result = await tokenBucketRateLimit(server.redis, 'a', options);
+          const result = await take();
           expect(result.allowed, `round ${round}`).to.equal(true);
         }
       });
