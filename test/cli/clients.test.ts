@@ -30,6 +30,9 @@ describe('the command line', function () {
   before(async () => {
     group = await startSentinel();
     copies = await Promise.all(PACKAGES.map((name) => copyBeside(name)));
+    // Loading a package blocks this process, for seconds on a busy machine. In a test, that would
+    // make the requests of the other packages time out.
+    for (const copy of copies) await callMain([group.master.url], ['list'], copy);
   });
 
   after(async () => {

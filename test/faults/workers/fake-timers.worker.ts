@@ -8,8 +8,11 @@ globalThis.process = sandboxed;
 const {Locker} = await import('holdfast');
 const {Redis} = await import('ioredis');
 
+// A busy machine can take several hundred milliseconds for the first requests of a new process.
+const TTL_MS = 1500;
+
 const redis = new Redis(process.argv[2] ?? '');
-const locker = new Locker(redis, {ttlMs: 300});
+const locker = new Locker(redis, {ttlMs: TTL_MS});
 await locker.using('warm-up', () => {});
 const before = await locker.acquire('all tests', {ttlMs: 60_000});
 
@@ -24,6 +27,6 @@ Reflect.deleteProperty(sandboxed, 'nextTick');
 mock.timers.reset();
 
 const lock = await locker.acquire('next test');
-await sleep(900);
+await sleep(3 * TTL_MS);
 process.stdout.write(JSON.stringify({during, areHeld: [before.isHeld, lock.isHeld]}));
 process.exit();
