@@ -23,9 +23,13 @@ describe('a failed attempt whose connection breaks after Redis has granted the l
       await until(async () => (await nodes.count(keyOf(name))) === 1);
       nodes.proxy(0).refuse();
       nodes.proxy(0).cut();
+      // The attempt would wait for a new connection until its timeout, so the caller ends it.
       caller.abort('enough');
+      const reason = await failure;
+      // Closing waits for a release that is on its way, so no release can arrive afterwards.
+      await locker.close();
 
-      expect(await failure).to.equal('enough');
+      expect(reason).to.equal('enough');
       const keyMs = ttlMs + lockDelayMs;
       expect(await nodes.redis(0).pttl(keyOf(name))).to.be.within(keyMs - 60_000, keyMs);
     });
