@@ -47,6 +47,7 @@ const findingsOf = ({a, b = [], unguarded = [], guarded = [], killed = []}: Fake
     ]),
     writes: [{resource: 'one', unguarded, guarded}],
     killed: new Set(killed),
+    ttlMs: 1000,
   });
 
 const violationsOf = (
@@ -161,6 +162,18 @@ describe('the checker of histories', () => {
 
     expect(findingsOf({a}).expiredLocks).to.equal(1);
     expect(violationsOf({a}).join()).to.include('expired');
+  });
+
+  it('excuses an expired lock only if a stall of the machine can have used up its validity', () => {
+    const expiredAfterPause = (from: number, until: number): number => {
+      const section = holding('a:1', {from: 2000, until: 2001, isExpired: true});
+      return findingsOf({a: [...section, at(from, {type: 'paused', until})]}).expiredLocks;
+    };
+
+    expect(expiredAfterPause(1800, 2100), 'a stall').to.equal(0);
+    expect(expiredAfterPause(1970, 2100), 'a stall that has just begun').to.equal(1);
+    expect(expiredAfterPause(1500, 1900), 'a stall that is over').to.equal(1);
+    expect(expiredAfterPause(800, 2100), 'an injected pause').to.equal(1);
   });
 
   it('finds calls that never ended, unless their process was killed', () => {

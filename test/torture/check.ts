@@ -8,6 +8,7 @@ export interface RunRecord {
   readonly writes: readonly Writes[];
   /** The processes that were killed on purpose. */
   readonly killed: ReadonlySet<string>;
+  readonly ttlMs: number;
 }
 
 /** A fault between two sections, and how long it lasted. */
@@ -39,7 +40,7 @@ export interface Findings {
   /** The same for a resource that checks fencing tokens. */
   readonly staleGuardedWrites: number;
   readonly refusedWrites: number;
-  /** Locks that had expired when they were returned. */
+  /** Locks that had expired when they were returned, unless a stall of the machine explains that. */
   readonly expiredLocks: number;
   /** Acquisitions and releases that never ended. */
   readonly stuck: readonly string[];
@@ -49,8 +50,11 @@ export interface Findings {
   readonly unhandledErrors: readonly string[];
 }
 
+/** The part of the TTL for which holdfast's lock is still valid when it is handed out. */
+const MIN_VALIDITY = 0.05;
+
 /** Finds the faults in the recorded data of a run. */
-export function check({histories, writes, killed}: RunRecord): Findings {
+export function check({histories, writes, killed, ttlMs}: RunRecord): Findings {
   const all = [...histories].flatMap(([process, history]) => sectionsOf(process, history));
   const held = heldIn(all);
   const resources = [...new Set(held.map(({resource}) => resource))];
@@ -67,7 +71,8 @@ export function check({histories, writes, killed}: RunRecord): Findings {
     staleWrites: sum(writes, ({unguarded}) => stale(unguarded, held)),
     staleGuardedWrites: sum(writes, ({guarded}) => stale(guarded, held)),
     refusedWrites: sum(writes, ({unguarded, guarded}) => unguarded.length - guarded.length),
-    expiredLocks: all.filter(({isExpired}) => isExpired).length,
+    expiredLocks: all.filter((each) => each.isExpired && !wasStalled(each, histories, ttlMs))
+      .length,
     stuck: living.filter(isStuck).map(({id}) => id),
     failedLast: living
       .filter(({isLast, failedAt}) => isLast && failedAt !== undefined)
@@ -80,6 +85,22 @@ export function check({histories, writes, killed}: RunRecord): Findings {
 
 const isStuck = ({failedAt, acquiredAt, releasedAt}: Section): boolean =>
   failedAt === undefined && (acquiredAt === undefined || releasedAt === undefined);
+
+/**
+ * Whether the machine had stalled a process for longer than a lock must still be valid when it is
+ * returned. Such a stall can come between the library's look at the clock and our check of the lock.
+ * The pauses that a run injects last longer than the TTL, and excuse nothing.
+ */
+function wasStalled(
+  {process, checkedAt = -Infinity}: Section,
+  histories: RunRecord['histories'],
+  ttlMs: number,
+): boolean {
+  return (histories.get(process) ?? []).some((entry) => {
+    if (entry.type !== 'paused' || entry.until < checkedAt) return false;
+    return checkedAt - entry.at > MIN_VALIDITY * ttlMs && entry.until - entry.at < ttlMs;
+  });
+}
 
 const sum = <T>(items: readonly T[], of: (item: T) => number): number =>
   items.reduce((total, item) => total + of(item), 0);

@@ -43,7 +43,7 @@ export async function run(options: RunOptions): Promise<Run> {
   const keysLeaked = await keysLeftAfter(Math.max(ttlMs, WAIT_QUEUE_TTL_MS) * 1.5, world);
 
   const histories = world.histories();
-  const findings = check({histories, writes: await world.writes(), killed: world.killed()});
+  const findings = check({histories, writes: await world.writes(), killed: world.killed(), ttlMs});
   const crashes = [...world.crashes(), ...running.map((name) => `${name} did not exit`)];
   const outcome: Outcome = {...findings, crashes, keysLeft, keysLeaked};
   const allowances = {ttlMs, isBroken: breaks !== undefined, forgetsCounters};
