@@ -5,11 +5,12 @@ import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {at} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
 
+const travelIn = (ann: Process, delayMs: number): void =>
+  ann.slow([0], {delayMs, isUnordered: true});
+
 // An HTTP client sends each request on its own way. The proxy of a real server keeps their order.
 describe('a slow acquisition that was sent twice, by a client that does not keep the order', () => {
   const memory = new MemoryNodes();
-  const travelIn = (ann: Process, delayMs: number): void =>
-    ann.slow([0], {delayMs, isUnordered: true});
 
   /**
    * Runs `work` under a lock that is granted after 700 ms. The locker sends the copy of the request

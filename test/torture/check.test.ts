@@ -50,6 +50,12 @@ const findingsOf = ({a, b = [], unguarded = [], guarded = [], killed = []}: Fake
     ttlMs: 1000,
   });
 
+/** Counts the expired locks of a process that was paused, and checked its lock at 1999. */
+const expiredAfterPause = (from: number, until: number): number => {
+  const section = holding('a:1', {from: 2000, until: 2001, isExpired: true});
+  return findingsOf({a: [...section, at(from, {type: 'paused', until})]}).expiredLocks;
+};
+
 const violationsOf = (
   fake: FakeRun,
   options: {isBroken?: boolean; forgets?: boolean} = {},
@@ -165,11 +171,6 @@ describe('the checker of histories', () => {
   });
 
   it('excuses an expired lock only if a stall of the machine can have used up its validity', () => {
-    const expiredAfterPause = (from: number, until: number): number => {
-      const section = holding('a:1', {from: 2000, until: 2001, isExpired: true});
-      return findingsOf({a: [...section, at(from, {type: 'paused', until})]}).expiredLocks;
-    };
-
     expect(expiredAfterPause(1800, 2100), 'a stall').to.equal(0);
     expect(expiredAfterPause(1970, 2100), 'a stall that has just begun').to.equal(1);
     expect(expiredAfterPause(1500, 1900), 'a stall that is over').to.equal(1);
