@@ -8,14 +8,14 @@ import {rejectionOf} from '../support/rejection.js';
 const travelIn = (ann: Process, delayMs: number): void =>
   ann.slow([0], {delayMs, isUnordered: true});
 
-// An HTTP client sends each request on its own way. The proxy of a real server keeps their order.
+// The requests of an HTTP client can overtake each other, which the proxy of a real server cannot do.
 describe('a slow acquisition that was sent twice, by a client that does not keep the order', () => {
   const memory = new MemoryNodes();
 
   /**
    * Runs `work` under a lock that is granted after 700 ms. The locker sends the copy of the request
-   * after 500 ms, and gets its reply after 800 ms. A release then takes `releaseMs`, unless it is
-   * sent after the copy's reply.
+   * after 500 ms, and gets its reply after 800 ms. The holder's release takes `releaseMs`, and
+   * each later request takes 1 ms.
    */
   async function useLock(releaseMs: number, work: () => Promise<unknown>): Promise<unknown> {
     const ann = memory.start({ttlMs: 10_000}, [at(memory.all, 0)]);
@@ -29,25 +29,33 @@ describe('a slow acquisition that was sent twice, by a client that does not keep
     travelIn(ann, 300);
     await memory.clock.advance(200);
     travelIn(ann, releaseMs);
-    await memory.clock.advance(150);
+    await memory.clock.advance(120);
     travelIn(ann, 1);
+    // A release that arrives before the copy gets its reply only after the copy's reply.
+    ann.holdRepliesMs = 100;
+    await memory.clock.advance(60);
+    ann.holdRepliesMs = 0;
     return memory.clock.until(section);
   }
 
-  it("reports no loss when the release behind the copy overtakes the holder's release", async () => {
+  it("reports no loss when the copy replies during the holder's release", async () => {
     const result = await useLock(300, async () => 'done');
 
     expect(result).to.equal('done');
     expect(await at(memory.all, 0).send('EXISTS', [KEY])).to.equal(0);
   });
 
-  it("reports a loss when the holder's release is the only one", async () => {
-    const failure = await rejectionOf(
-      useLock(1, async () => {
-        await new Promise((resolve) => setTimeout(resolve, 200));
-        await at(memory.all, 0).send('DEL', [KEY]);
-      }),
-    );
+  it("releases the lock that the copy has set after the holder's release", async () => {
+    await useLock(50, async () => {});
+    await memory.clock.advance(200);
+
+    expect(await at(memory.all, 0).send('EXISTS', [KEY])).to.equal(0);
+  });
+
+  it("reports a real loss, although the copy replies during the holder's release", async () => {
+    const node = at(memory.all, 0);
+
+    const failure = await rejectionOf(useLock(300, () => node.send('SET', [KEY, 'rival'])));
 
     expect(failure).to.be.an.instanceOf(LockLostError);
   });
