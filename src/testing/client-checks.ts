@@ -35,10 +35,11 @@ interface Pair {
 // because its waiters retry only after 240 ms or more.
 const MAX_HANDOVER_MS = 200;
 
-// On a busy machine, the requests alone can take that long. A failed measurement is therefore
-// repeated if one of its releases, which waits for no notification, was slow too.
+// On a busy machine, the requests alone can take that long. A release waits for no notification, so
+// a slow release is the sign of such a machine. A failed measurement is then repeated, and the first
+// repetition without a slow release decides.
 const SLOW_RELEASE_MS = 30;
-const MAX_MEASUREMENTS = 4;
+const MAX_REPEATS = 3;
 
 // A lock with this TTL expires during a check, unless its renewal works.
 const TTL_MS = 2000;
@@ -105,12 +106,15 @@ export function clientChecks<Client extends SupportedClient>(
     }),
 
     check('gives a released lock to a waiter at once', async (pair) => {
-      for (let measurement = 1; ; measurement += 1) {
-        const {shortestMs, slowestReleaseMs} = await measureHandovers(pair);
-        if (shortestMs < MAX_HANDOVER_MS) return;
-        const mayRepeat = slowestReleaseMs > SLOW_RELEASE_MS && measurement < MAX_MEASUREMENTS;
-        assert(mayRepeat, `it took ${Math.round(shortestMs)} ms`);
+      const first = await measureHandovers(pair);
+      if (first.shortestMs < MAX_HANDOVER_MS) return;
+
+      let latest = first;
+      for (let repeat = 0; latest.wasBusy && repeat < MAX_REPEATS; repeat += 1) {
+        latest = await measureHandovers(pair);
       }
+      const hasPassed = !latest.wasBusy && latest.shortestMs < MAX_HANDOVER_MS;
+      assert(hasPassed, `it took ${Math.round(first.shortestMs)} ms`);
     }),
 
     check('extends a lock until it is released', async ({one, other}) => {
@@ -209,13 +213,14 @@ export function clientChecks<Client extends SupportedClient>(
 interface Handovers {
   /** The shortest time from the start of a release until the waiter had the lock. */
   readonly shortestMs: number;
-  readonly slowestReleaseMs: number;
+  /** Whether one of the releases was slow. */
+  readonly wasBusy: boolean;
 }
 
 /** Releases a lock five times while the other locker waits for that lock. */
 async function measureHandovers({one, other}: Pair): Promise<Handovers> {
   let shortestMs = Infinity;
-  let slowestReleaseMs = 0;
+  let wasBusy = false;
   for (let round = 0; round < 5; round += 1) {
     const name = newName();
     const lock = await one.acquire(name);
@@ -223,10 +228,10 @@ async function measureHandovers({one, other}: Pair): Promise<Handovers> {
     while ((await one.inspect(name)).waiters === 0) await delay(5);
     const releasedAt = performance.now();
     await lock.release();
-    slowestReleaseMs = Math.max(slowestReleaseMs, performance.now() - releasedAt);
+    wasBusy ||= performance.now() - releasedAt > SLOW_RELEASE_MS;
     const next = await waiting;
     shortestMs = Math.min(shortestMs, performance.now() - releasedAt);
     await next.release();
   }
-  return {shortestMs, slowestReleaseMs};
+  return {shortestMs, wasBusy};
 }
