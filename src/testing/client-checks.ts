@@ -37,7 +37,7 @@ const MAX_HANDOVER_MS = 200;
 
 // On a busy machine, the requests alone can take that long. A release waits for no notification, so
 // a slow release is the sign of such a machine. A failed measurement is then repeated, and the first
-// repetition without a slow release decides.
+// repetition without a slow release decides. Without such a repetition, the check fails.
 const SLOW_RELEASE_MS = 30;
 const MAX_REPEATS = 3;
 

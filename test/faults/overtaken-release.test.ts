@@ -60,3 +60,32 @@ describe('a slow acquisition that was sent twice, by a client that does not keep
     expect(failure).to.be.an.instanceOf(LockLostError);
   });
 });
+
+describe('a slow acquisition that was sent twice to one of three nodes', () => {
+  const memory = new MemoryNodes();
+
+  it("leaves no key there if the holder's release gets no reply from that node", async () => {
+    const ann = memory.start({ttlMs: 10_000});
+    await ann.run((locker) => locker.using('warm-up', () => {}));
+    const delay = (nodes: number[], delayMs: number): void =>
+      ann.slow(nodes, {delayMs, isUnordered: true});
+
+    // The first node grants the lock after 600 ms, and the others through the copy, 50 ms later.
+    delay([0], 600);
+    delay([1, 2], 700);
+    const section = ann.machine.run(() => ann.locker.using('a', () => {}));
+    await memory.clock.advance(400);
+    // The copy reaches the first node after 800 ms, and the holder's release never does.
+    delay([0], 300);
+    delay([1, 2], 150);
+    await memory.clock.advance(150);
+    delay([0], 3_600_000);
+    delay([1, 2], 1);
+    await memory.clock.advance(200);
+    delay([0], 1);
+    await memory.clock.until(section);
+    await memory.clock.advance(100);
+
+    expect(await memory.send('EXISTS', KEY)).to.deep.equal([0, 0, 0]);
+  });
+});
