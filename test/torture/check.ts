@@ -1,3 +1,5 @@
+import {Timing} from '#internal/lease/timing.js';
+
 import {TURN_MS, type Entry} from './history.js';
 import type {Writes} from './ledger.js';
 import {heldIn, sectionsOf, type Held, type Section} from './sections.js';
@@ -50,9 +52,6 @@ export interface Findings {
   readonly unhandledErrors: readonly string[];
 }
 
-/** The part of the TTL for which holdfast's lock is still valid when it is handed out. */
-const MIN_VALIDITY = 0.05;
-
 /** Finds the faults in the recorded data of a run. */
 export function check({histories, writes, killed, ttlMs}: RunRecord): Findings {
   const all = [...histories].flatMap(([process, history]) => sectionsOf(process, history));
@@ -96,9 +95,10 @@ function wasStalled(
   histories: RunRecord['histories'],
   ttlMs: number,
 ): boolean {
+  const {marginMs} = new Timing(ttlMs, 0);
   return (histories.get(process) ?? []).some((entry) => {
     if (entry.type !== 'paused' || entry.until < checkedAt) return false;
-    return checkedAt - entry.at > MIN_VALIDITY * ttlMs && entry.until - entry.at < ttlMs;
+    return checkedAt - entry.at > marginMs && entry.until - entry.at < ttlMs;
   });
 }
 

@@ -68,7 +68,7 @@ const TABLES: readonly Table[] = [
   },
   {
     title: 'Other faults',
-    text: 'Locks that had expired when they were returned (expired), releases that threw, unhandled errors, calls that never ended, failed acquisitions after the faults, crashes, and lock keys that remained when the last client had ended (left) and 1.5 × TTL later (leaked).',
+    text: 'Locks that had expired when they were returned (expired; not counted if a stall of the machine explains it), releases that threw, unhandled errors, calls that never ended, failed acquisitions after the faults, crashes, and lock keys that remained when the last client had ended (left) and 1.5 × TTL later (leaked).',
     cell: (sum) =>
       [
         ...some(sum.expiredLocks, 'expired'),
