@@ -10,6 +10,11 @@ import {rejectionOf} from '../support/rejection.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startRedis} from '../support/servers/start-redis.js';
 
+function runCheck(checks: ReturnType<typeof clientChecks>, partOfName: string): Promise<void> {
+  const check = checks.find(({name}) => name.includes(partOfName));
+  return (check ?? expect.fail('the check is missing')).run();
+}
+
 /** Runs the check on a machine that stalls until the first pauses of the server are over. */
 async function runWithMissedPauses(count: number): Promise<void> {
   await using server = await startRedis();
@@ -24,10 +29,7 @@ async function runWithMissedPauses(count: number): Promise<void> {
       if (pauses <= count) await admin.ping();
     },
   });
-  const check = checks.find(({name}) => name.includes('does not reply'));
-  return await (check ?? expect.fail('the check is missing'))
-    .run()
-    .finally(() => admin.disconnect());
+  return await runCheck(checks, 'does not reply').finally(() => admin.disconnect());
 }
 
 describe('the check of a client whose server does not reply', () => {
@@ -63,8 +65,7 @@ describe('the check that a waiter gets a released lock at once', () => {
       disconnect: () => {},
       send: (command, ...args) => send(command, args),
     });
-    const check = checks.find(({name}) => name.includes('at once'));
-    return memory.clock.until((check ?? expect.fail('the check is missing')).run());
+    return memory.clock.until(runCheck(checks, 'at once'));
   }
 
   it('is repeated if the machine was busy for some seconds', async () => {
@@ -73,6 +74,16 @@ describe('the check that a waiter gets a released lock at once', () => {
     const outcome = await runWithDelay(() => (memory.clock.monotonic() < calmAt ? 200 : 1));
 
     expect(outcome).to.equal(undefined);
+  });
+
+  it('fails if the handover was fast enough only in repetitions with a slow release', async () => {
+    const fasterAt = memory.clock.monotonic() + 8000;
+
+    const error = await rejectionOf(
+      runWithDelay(() => (memory.clock.monotonic() < fasterAt ? 200 : 35)),
+    );
+
+    expect(String(error)).to.match(/it took \d+ ms/);
   });
 
   it('fails if the client is always slow', async () => {
