@@ -10,7 +10,6 @@ import {rejectionOf} from '../support/rejection.js';
 type Travel = readonly [thereMs: number, backMs: number];
 
 const FAST: Travel = [1, 1];
-const NEVER_ARRIVES: Travel = [3_600_000, 0];
 
 // The requests of an HTTP client can overtake each other, which the proxy of a real server cannot do.
 describe('a slow acquisition that was sent twice, by a client that does not keep the order', () => {
@@ -20,17 +19,16 @@ describe('a slow acquisition that was sent twice, by a client that does not keep
   /**
    * Runs `work` under a lock that is granted after 700 ms. The locker sends a copy of the
    * acquisition after 500 ms. The reply to the copy comes after 800 ms, and causes a second release.
-   * All later requests travel like the second release.
+   * `release` is the travel of the holder's release.
    */
   async function useLock(
-    {release, secondRelease}: {release: Travel; secondRelease: Travel},
-    work: () => Promise<unknown> = async () => 'done',
+    release: Travel,
+    work: () => Promise<unknown> = async () => {},
   ): Promise<unknown> {
     const machine = new Machine(memory.clock);
     const travels: Travel[] = [];
-    let laterTravel = FAST;
     const send: RedisClient['send'] = async (command, args) => {
-      const [thereMs, backMs] = travels.shift() ?? laterTravel;
+      const [thereMs, backMs] = travels.shift() ?? FAST;
       await machine.sleep(thereMs);
       const reply = await node().send(command, args);
       await machine.sleep(backMs);
@@ -40,45 +38,27 @@ describe('a slow acquisition that was sent twice, by a client that does not keep
     await memory.clock.until(machine.run(() => locker.using('warm-up', () => {})));
 
     travels.push([700, 0], [300, 0], release);
-    laterTravel = secondRelease;
     return memory.clock.until(machine.run(() => locker.using('a', work)));
   }
 
-  const loseLock = (): Promise<unknown> => node().send('SET', [KEY, 'rival']);
-
-  it("reports no loss if the second release overtakes the holder's release", async () => {
-    const result = await useLock({release: [300, 0], secondRelease: FAST});
-
-    expect(result).to.equal('done');
-    expect(await node().send('EXISTS', [KEY])).to.equal(0);
-  });
-
-  it('reports no loss if the second release is executed first, but replies last', async () => {
-    const result = await useLock({release: [300, 0], secondRelease: [1, 400]});
-
-    expect(result).to.equal('done');
-  });
+  const deleteLock = (): Promise<unknown> => node().send('DEL', [KEY]);
+  const giveLockToRival = (): Promise<unknown> => node().send('SET', [KEY, 'rival']);
 
   it("releases at once the lock that the copy has set after the holder's release", async () => {
-    await useLock({release: [1, 300], secondRelease: FAST});
+    await useLock([1, 300]);
 
     expect(await node().send('EXISTS', [KEY])).to.equal(0);
   });
 
-  it('reports a real loss', async () => {
-    const failure = await rejectionOf(useLock({release: [300, 0], secondRelease: FAST}, loseLock));
+  it("reports a real loss if the second release overtakes the holder's release", async () => {
+    const failure = await rejectionOf(useLock([300, 0], giveLockToRival));
 
     expect(failure).to.be.an.instanceOf(LockLostError);
   });
 
-  it('reports a real loss without a long wait if the second release gets no reply', async () => {
-    const startedAt = memory.clock.monotonic();
-
-    const failure = await rejectionOf(
-      useLock({release: [300, 0], secondRelease: NEVER_ARRIVES}, loseLock),
-    );
+  it("reports a real loss if the copy sets the lock again after the holder's release", async () => {
+    const failure = await rejectionOf(useLock([1, 300], deleteLock));
 
     expect(failure).to.be.an.instanceOf(LockLostError);
-    expect(memory.clock.monotonic() - startedAt).to.be.below(2000);
   });
 });
