@@ -171,9 +171,13 @@ export function clientChecks<Client extends SupportedClient>(
         const name = newName();
         const impatient = new Locker(pair.client, {nodeTimeoutMs: 100});
         await send('CLIENT', 'PAUSE', String(pauseMs));
+        const pause = delay(pauseMs);
         const outcome = await impatient.tryAcquire(name).catch((error: unknown) => error);
         await impatient.close();
-        await pair.other.using(name, {timeoutMs: 3 * pauseMs}, () => {});
+        // During the pause, the locker would send its acquisition twice. With an HTTP client, that
+        // can end in a false `LockLostError`, which is no fault of the client (docs/guarantees.md).
+        await pause;
+        await pair.other.using(name, {timeoutMs: 2 * pauseMs}, () => {});
 
         if (outcome instanceof QuorumError) return;
         if (outcome instanceof Error) throw outcome;
