@@ -6,8 +6,11 @@ import type {Place} from './place.js';
 export type Result = {readonly name: string; readonly error?: string};
 
 /** Runs all checks of a library, one after the other. */
-export async function checkLibrary(library: Library, place: Place): Promise<readonly Result[]> {
-  const checks = new Checks(library, () => place);
+export const checkLibrary = (library: Library, place: Place): Promise<readonly Result[]> =>
+  runAndClose(new Checks(library, () => place));
+
+/** Runs the checks one after the other, and closes their clients. */
+export async function runAndClose(checks: Checks): Promise<readonly Result[]> {
   const results: Result[] = [];
   for (const {name, run} of checks.all) {
     const error = await run().then(

@@ -9,23 +9,28 @@ export class Checks {
   readonly all: readonly ClientCheck[];
   readonly #opened: Opened[] = [];
   readonly #idle: Opened['client'][] = [];
+  readonly #open: () => Promise<Opened['client']>;
 
   constructor(library: Library, place: () => Place) {
+    this.#open = async () => {
+      const opened = await library.open(place());
+      this.#opened.push(opened);
+      return opened.client;
+    };
     this.all = clientChecks({
-      connect: async () => this.#idle.pop() ?? (await this.#open(library, place())),
+      connect: async () => this.#idle.pop() ?? (await this.#open()),
       disconnect: async (client) => void this.#idle.push(client),
       send: (command, ...args) => sendToAll(place(), command, args),
     });
   }
 
-  async close(): Promise<void> {
-    await Promise.all(this.#opened.map((opened) => opened.close()));
+  /** Creates the two clients of a check now. Otherwise the first check creates them. */
+  async openClients(): Promise<void> {
+    this.#idle.push(await this.#open(), await this.#open());
   }
 
-  async #open(library: Library, place: Place): Promise<Opened['client']> {
-    const opened = await library.open(place);
-    this.#opened.push(opened);
-    return opened.client;
+  async close(): Promise<void> {
+    await Promise.all(this.#opened.map((opened) => opened.close()));
   }
 }
 

@@ -1,7 +1,8 @@
 import {expect} from 'chai';
 
 import {ownServersOnly} from '../../support/servers/own-servers-only.js';
-import {checkLibrary, type Result} from './check-library.js';
+import {runAndClose, type Result} from './check-library.js';
+import {Checks} from './checks.js';
 import type {Library} from './clients.js';
 import type {Place, Topology} from './place.js';
 
@@ -19,17 +20,22 @@ export function itPassesTheChecks(subjects: readonly Subject[]): void {
   before(ownServersOnly);
 
   // The checks mostly wait, so all subjects run them at the same time. Each subject has its own
-  // servers, because some checks pause them. All servers are started before the first check,
-  // because starting dozens of processes would delay the checks that measure time.
+  // servers, because some checks pause them. All servers and clients are started before the first
+  // check, because that work would delay the checks that measure time. Creating the clients of
+  // node-redis alone blocks this process for 2 s, and on a busy machine for longer than a TTL.
   before(async () => {
     const runs = await Promise.all(
-      subjects.map(async ({library, start}) => ({library, place: await start()})),
+      subjects.map(async ({library, start}) => {
+        const place = await start();
+        return {checks: new Checks(library, () => place), place};
+      }),
     );
+    for (const {checks} of runs) await checks.openClients();
     results = await Promise.all(
-      runs.map(async ({library, place}) => {
-        const checks = await checkLibrary(library, place);
+      runs.map(async ({checks, place}) => {
+        const resultsOfSubject = await runAndClose(checks);
         await place.stop();
-        return checks;
+        return resultsOfSubject;
       }),
     );
   });
