@@ -31,8 +31,8 @@ interface Pair {
 }
 
 // The time within which a waiter must get a released lock. A client that cannot subscribe passes,
-// because its waiters poll every 100 ms. A client that subscribes but loses notifications fails,
-// because its waiters retry only after 240 ms or more.
+// because its waiters poll every 100 ms. With a local Redis, a client that subscribes but loses
+// notifications fails, because its waiters retry only after 240 ms or more.
 const MAX_HANDOVER_MS = 200;
 
 // On a busy machine, the requests alone can take that long. A release waits for no notification, so
@@ -171,13 +171,14 @@ export function clientChecks<Client extends SupportedClient>(
         const name = newName();
         const impatient = new Locker(pair.client, {nodeTimeoutMs: 100});
         await send('CLIENT', 'PAUSE', String(pauseMs));
-        const pause = delay(pauseMs);
         const outcome = await impatient.tryAcquire(name).catch((error: unknown) => error);
         await impatient.close();
-        // During the pause, the locker would send its acquisition twice. With an HTTP client, that
-        // can end in a false `LockLostError`, which is no fault of the client (docs/guarantees.md).
-        await pause;
-        await pair.other.using(name, {timeoutMs: 2 * pauseMs}, () => {});
+        const timeoutMs = 3 * pauseMs;
+        const delayed = await pair.other.acquire(name, {timeoutMs});
+        // After a delayed acquisition, even a correct HTTP client can get `false` from the release
+        // (docs/guarantees.md). So the next section has to show that the release has worked.
+        await delayed.release();
+        await pair.other.using(name, {timeoutMs}, () => {});
 
         if (outcome instanceof QuorumError) return;
         if (outcome instanceof Error) throw outcome;

@@ -1,5 +1,5 @@
 import {expect} from 'chai';
-import type {RedisClient} from 'holdfast';
+import {QuorumError, type RedisClient} from 'holdfast';
 import {clientChecks} from 'holdfast/testing';
 import {Redis} from 'ioredis';
 
@@ -32,6 +32,30 @@ async function runWithMissedPauses(count: number): Promise<void> {
   return await runCheck(checks, 'does not reply').finally(() => admin.disconnect());
 }
 
+/** Runs the check with clients that close for good when a reply takes over 300 ms. */
+async function runWithFragileClient(): Promise<void> {
+  await using server = await startRedis();
+  const redis = new Redis(server.url);
+  const connect = async (): Promise<RedisClient> => {
+    let isClosed = false;
+    return {
+      async send(command, args) {
+        const sentAt = performance.now();
+        const reply = isClosed ? undefined : await redis.call(command, ...args);
+        isClosed ||= performance.now() - sentAt > 300;
+        if (isClosed) throw new Error('The client is closed');
+        return reply;
+      },
+    };
+  };
+  const checks = clientChecks({
+    connect,
+    disconnect: () => {},
+    send: (command, ...args) => redis.call(command, ...args),
+  });
+  return await runCheck(checks, 'does not reply').finally(() => redis.disconnect());
+}
+
 describe('the check of a client whose server does not reply', () => {
   const together = concurrentTests();
 
@@ -43,6 +67,12 @@ describe('the check of a client whose server does not reply', () => {
       expect(await runWithMissedPauses(1)).to.equal(undefined);
     },
   );
+
+  together('fails if the client stays closed after one slow reply', async () => {
+    const error = await rejectionOf(runWithFragileClient());
+
+    expect(error).to.be.an.instanceOf(QuorumError);
+  });
 
   together('fails if no call ever throws', async () => {
     const error = await rejectionOf(runWithMissedPauses(Infinity));
