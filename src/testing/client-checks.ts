@@ -31,8 +31,8 @@ interface Pair {
 }
 
 // The time within which a waiter must get a released lock. A client that cannot subscribe passes,
-// because its waiters poll every 100 ms. With a local Redis, a client that subscribes but loses
-// notifications fails, because its waiters retry only after 240 ms or more.
+// because its waiters poll every 100 ms. On an idle machine with a local Redis, a client that
+// subscribes but loses notifications fails, because its waiters retry only after 240 ms or more.
 const MAX_HANDOVER_MS = 200;
 
 // On a busy machine, the requests alone can take that long. A release waits for no notification, so
@@ -176,7 +176,7 @@ export function clientChecks<Client extends SupportedClient>(
         const timeoutMs = 3 * pauseMs;
         const delayed = await pair.other.acquire(name, {timeoutMs});
         // After a delayed acquisition, even a correct HTTP client can get `false` from the release
-        // (docs/guarantees.md). So the next section has to show that the release has worked.
+        // (docs/guarantees.md). So the `using` below has to show that the release has worked.
         await delayed.release();
         await pair.other.using(name, {timeoutMs}, () => {});
 
