@@ -18,15 +18,19 @@ describe('an election between processes', () => {
     const locker = new Locker(topology.connect());
     using timers = new PendingTimers();
     const leading = new Deferred<void>();
-    void new LeaderElection(locker, newName()).run(() => {
+    const hanging = new Deferred<void>();
+    const campaign = new LeaderElection(locker, newName()).run(() => {
       leading.resolve();
-      return new Promise(() => {});
+      return hanging.promise;
     });
     await leading.promise;
 
     await locker.close({waitMs: 10});
 
     await until(() => timers.count === 0);
+    // A callback that still hangs after 35 s causes a warning, which a later test would get.
+    hanging.resolve();
+    await campaign;
   });
 
   it('keeps a leader whose event loop is blocked, with a worker', async () => {
