@@ -7,9 +7,17 @@ import {createServer} from 'node:net';
 const firstPort = 15_000;
 const lastPort = 32_000;
 
-export async function freePort(): Promise<number> {
+// No server of a test gets a port from here up to `firstPort`.
+const firstClosedPort = 12_000;
+
+export const freePort = (): Promise<number> => freePortBetween(firstPort, lastPort);
+
+/** Returns a port that refuses connections. A `freePort` could be taken by a test in another process. */
+export const closedPort = (): Promise<number> => freePortBetween(firstClosedPort, firstPort);
+
+async function freePortBetween(first: number, end: number): Promise<number> {
   for (;;) {
-    const port = randomInt(firstPort, lastPort);
+    const port = randomInt(first, end);
     if (await isFree(port)) return port;
   }
 }
