@@ -31,8 +31,8 @@ interface Pair {
 }
 
 // The time within which a waiter must get a released lock. A client that cannot subscribe passes,
-// because its waiters poll every 100 ms. On an idle machine with a local Redis, a client that
-// subscribes but loses notifications fails, because its waiters retry only after 240 ms or more.
+// because its waiters poll every 100 ms. If requests are fast, a client that subscribes but loses
+// notifications normally fails, because its waiters retry only after 240 ms or more.
 const MAX_HANDOVER_MS = 200;
 
 // On a busy machine, the requests alone can take that long. A release waits for no notification, so
