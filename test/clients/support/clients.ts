@@ -17,6 +17,7 @@ export type Opened = {readonly client: SupportedClient; readonly close: () => un
 export type Library = {
   readonly name: string;
   readonly topologies: readonly Topology[];
+  readonly usesHttp?: boolean;
   /** Connects a new client. */
   open(place: Place): Promise<Opened>;
 };
@@ -35,7 +36,7 @@ export const libraries: readonly Library[] = [
     topologies: all,
     open: (place: Place) => openIoredis(each, place),
   })),
-  {name: '@upstash/redis', topologies: ['server'], open: openUpstash},
+  {name: '@upstash/redis', topologies: ['server'], usesHttp: true, open: openUpstash},
 ];
 
 /** Those that `replicas` works with. */

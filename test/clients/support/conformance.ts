@@ -15,9 +15,16 @@ export interface Subject {
 
 /** Adds a test for each subject to the enclosing `describe`: that it passes the client checks. */
 export function itPassesTheChecks(subjects: readonly Subject[]): void {
-  let results: readonly (readonly Result[])[];
-
   before(ownServersOnly);
+
+  // The HTTP server runs in this process, so one request takes many turns of the event loop. Beside
+  // the checks of the other clients, those turns are too slow for the checks that measure time.
+  checkTogether(subjects.filter(({library}) => !library.usesHttp));
+  checkTogether(subjects.filter(({library}) => library.usesHttp));
+}
+
+function checkTogether(subjects: readonly Subject[]): void {
+  let results: readonly (readonly Result[])[];
 
   // The checks mostly wait, so all subjects run them at the same time. Each subject has its own
   // servers, because some checks pause them. All servers and clients are started before the first
