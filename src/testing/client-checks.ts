@@ -35,18 +35,17 @@ interface Pair {
 // notifications normally fails, because its waiters retry only after 240 ms or more.
 const MAX_HANDOVER_MS = 200;
 
-// On a busy machine, the requests alone can take that long. A release waits for no notification, so
-// a slow release is the sign of such a machine. A failed measurement is then repeated, and the first
-// repetition without a slow release decides. Without such a repetition, the check fails.
-const SLOW_RELEASE_MS = 30;
-const MAX_REPEATS = 3;
-
 // A lock with this TTL expires during a check, unless its renewal works.
 const TTL_MS = 2000;
 
 // How long the server is paused. On a busy machine, the first pause can be over before the check
 // has sent its request. The check is then repeated with the second pause.
 const PAUSES_MS = [700, 3000];
+
+// An acquisition that a pause delays is sent twice. Its section has to last until both copies are
+// answered, because a correct HTTP client could otherwise get a false `LockLostError`. See "When a
+// request is sent twice" in docs/guarantees.md.
+const DELAYED_SECTION_MS = 500;
 
 let names = 0;
 
@@ -105,16 +104,21 @@ export function clientChecks<Client extends SupportedClient>(
       assert(await lock.release(), 'the release was not confirmed');
     }),
 
-    check('gives a released lock to a waiter at once', async (pair) => {
-      const first = await measureHandovers(pair);
-      if (first.shortestMs < MAX_HANDOVER_MS) return;
-
-      let latest = first;
-      for (let repeat = 0; latest.wasBusy && repeat < MAX_REPEATS; repeat += 1) {
-        latest = await measureHandovers(pair);
+    check('gives a released lock to a waiter at once', async ({one, other}) => {
+      const delays: number[] = [];
+      for (let round = 0; round < 5; round += 1) {
+        const name = newName();
+        const lock = await one.acquire(name);
+        const waiting = other.acquire(name);
+        while ((await one.inspect(name)).waiters === 0) await delay(5);
+        const releasedAt = performance.now();
+        await lock.release();
+        const next = await waiting;
+        delays.push(performance.now() - releasedAt);
+        await next.release();
       }
-      const hasPassed = !latest.wasBusy && latest.shortestMs < MAX_HANDOVER_MS;
-      assert(hasPassed, `it took ${Math.round(first.shortestMs)} ms`);
+      const shortest = Math.min(...delays);
+      assert(shortest < MAX_HANDOVER_MS, `it took ${Math.round(shortest)} ms`);
     }),
 
     check('extends a lock until it is released', async ({one, other}) => {
@@ -173,12 +177,7 @@ export function clientChecks<Client extends SupportedClient>(
         await send('CLIENT', 'PAUSE', String(pauseMs));
         const outcome = await impatient.tryAcquire(name).catch((error: unknown) => error);
         await impatient.close();
-        const timeoutMs = 3 * pauseMs;
-        const delayed = await pair.other.acquire(name, {timeoutMs});
-        // After a delayed acquisition, even a correct HTTP client can get `false` from the release
-        // (docs/guarantees.md). So the `using` below has to show that the release has worked.
-        await delayed.release();
-        await pair.other.using(name, {timeoutMs}, () => {});
+        await pair.other.using(name, {timeoutMs: 3 * pauseMs}, () => delay(DELAYED_SECTION_MS));
 
         if (outcome instanceof QuorumError) return;
         if (outcome instanceof Error) throw outcome;
@@ -213,30 +212,4 @@ export function clientChecks<Client extends SupportedClient>(
       },
     ),
   ];
-}
-
-interface Handovers {
-  /** The shortest time from the start of a release until the waiter had the lock. */
-  readonly shortestMs: number;
-  /** Whether one of the releases was slow. */
-  readonly wasBusy: boolean;
-}
-
-/** Releases a lock five times while the other locker waits for that lock. */
-async function measureHandovers({one, other}: Pair): Promise<Handovers> {
-  let shortestMs = Infinity;
-  let wasBusy = false;
-  for (let round = 0; round < 5; round += 1) {
-    const name = newName();
-    const lock = await one.acquire(name);
-    const waiting = other.acquire(name);
-    while ((await one.inspect(name)).waiters === 0) await delay(5);
-    const releasedAt = performance.now();
-    await lock.release();
-    wasBusy ||= performance.now() - releasedAt > SLOW_RELEASE_MS;
-    const next = await waiting;
-    shortestMs = Math.min(shortestMs, performance.now() - releasedAt);
-    await next.release();
-  }
-  return {shortestMs, wasBusy};
 }

@@ -84,40 +84,19 @@ describe('the check of a client whose server does not reply', () => {
 describe('the check that a waiter gets a released lock at once', () => {
   const memory = new MemoryNodes();
 
-  /** Runs the check with clients that poll, and whose requests each take `delayMs()`. */
-  function runWithDelay(delayMs: () => number): Promise<void> {
-    const send: RedisClient['send'] = async (command, args) => {
-      await new Promise((resolve) => setTimeout(resolve, delayMs()));
-      return at(memory.all, 0).send(command, args);
-    };
+  const send: RedisClient['send'] = async (command, args) => {
+    await new Promise((resolve) => setTimeout(resolve, 200));
+    return at(memory.all, 0).send(command, args);
+  };
+
+  it('fails if each request of the client takes 200 ms', async () => {
     const checks = clientChecks({
       connect: async () => ({send}),
       disconnect: () => {},
       send: (command, ...args) => send(command, args),
     });
-    return memory.clock.until(runCheck(checks, 'at once'));
-  }
 
-  it('is repeated if the machine was busy for some seconds', async () => {
-    const calmAt = memory.clock.monotonic() + 8000;
-
-    const outcome = await runWithDelay(() => (memory.clock.monotonic() < calmAt ? 200 : 1));
-
-    expect(outcome).to.equal(undefined);
-  });
-
-  it('fails if the handover was fast enough only in repetitions with a slow release', async () => {
-    const fasterAt = memory.clock.monotonic() + 8000;
-
-    const error = await rejectionOf(
-      runWithDelay(() => (memory.clock.monotonic() < fasterAt ? 200 : 35)),
-    );
-
-    expect(String(error)).to.match(/it took \d+ ms/);
-  });
-
-  it('fails if the client is always slow', async () => {
-    const error = await rejectionOf(runWithDelay(() => 200));
+    const error = await rejectionOf(memory.clock.until(runCheck(checks, 'at once')));
 
     expect(String(error)).to.match(/it took \d+ ms/);
   });
