@@ -38,14 +38,16 @@ const MAX_HANDOVER_MS = 200;
 // A lock with this TTL expires during a check, unless its renewal works.
 const TTL_MS = 2000;
 
-// How long the server is paused. On a busy machine, the first pause can be over before the check
-// has sent its request. The check is then repeated with the second pause.
-const PAUSES_MS = [700, 3000];
-
-// An acquisition that a pause delays is sent twice. Its section has to last until both copies are
-// answered, because a correct HTTP client could otherwise get a false `LockLostError`. See "When a
-// request is sent twice" in docs/guarantees.md.
-const DELAYED_SECTION_MS = 500;
+// How long the server is paused, and the work under a lock whose acquisition the pause delays. On a
+// busy machine, the first pause can be over before the check has sent its request. The check is then
+// repeated with the second pause.
+const PAUSES = [
+  {pauseMs: 700, work: () => {}},
+  // This pause is so long that the delayed acquisition is sent twice. Its work lasts until both
+  // copies are answered, because a correct HTTP client could otherwise get a false `LockLostError`.
+  // See "When a request is sent twice" in docs/guarantees.md.
+  {pauseMs: 3000, work: () => delay(500)},
+];
 
 let names = 0;
 
@@ -171,13 +173,13 @@ export function clientChecks<Client extends SupportedClient>(
 
     check('reports a server that does not reply, and leaves no lock behind', async (pair) => {
       await pair.one.using(newName(), () => {});
-      for (const pauseMs of PAUSES_MS) {
+      for (const {pauseMs, work} of PAUSES) {
         const name = newName();
         const impatient = new Locker(pair.client, {nodeTimeoutMs: 100});
         await send('CLIENT', 'PAUSE', String(pauseMs));
         const outcome = await impatient.tryAcquire(name).catch((error: unknown) => error);
         await impatient.close();
-        await pair.other.using(name, {timeoutMs: 3 * pauseMs}, () => delay(DELAYED_SECTION_MS));
+        await pair.other.using(name, {timeoutMs: 3 * pauseMs}, work);
 
         if (outcome instanceof QuorumError) return;
         if (outcome instanceof Error) throw outcome;

@@ -1,3 +1,5 @@
+import {setTimeout as delay} from 'node:timers/promises';
+
 import {expect} from 'chai';
 import {QuorumError, type RedisClient} from 'holdfast';
 import {clientChecks} from 'holdfast/testing';
@@ -15,45 +17,72 @@ function runCheck(checks: ReturnType<typeof clientChecks>, partOfName: string): 
   return (check ?? expect.fail('the check is missing')).run();
 }
 
-/** Runs the check on a machine that stalls until the first pauses of the server are over. */
-async function runWithMissedPauses(count: number): Promise<void> {
+type Send = RedisClient['send'];
+
+interface Conditions {
+  /** For so many pauses of the server, the machine stalls until the pause is over. */
+  readonly missedPauses?: number;
+  /** Changes how a client sends its requests. */
+  readonly wrap?: (send: Send) => Send;
+}
+
+async function checkSilentServer({missedPauses = 0, wrap}: Conditions): Promise<void> {
   await using server = await startRedis();
   const admin = new Redis(server.url);
+  const connections = [admin];
   let pauses = 0;
   const checks = clientChecks({
-    connect: async () => new Redis(server.url),
-    disconnect: (client) => client.disconnect(),
+    async connect() {
+      const redis = new Redis(server.url);
+      connections.push(redis);
+      return wrap ? {send: wrap((command, args) => redis.call(command, ...args))} : redis;
+    },
+    disconnect: () => {},
     async send(command, ...args) {
       await admin.call(command, ...args);
       pauses += 1;
-      if (pauses <= count) await admin.ping();
+      if (pauses <= missedPauses) await admin.ping();
     },
   });
-  return await runCheck(checks, 'does not reply').finally(() => admin.disconnect());
+  try {
+    await runCheck(checks, 'does not reply');
+  } finally {
+    for (const connection of connections) connection.disconnect();
+  }
 }
 
-/** Runs the check with clients that close for good when a reply takes over 300 ms. */
-async function runWithFragileClient(): Promise<void> {
-  await using server = await startRedis();
-  const redis = new Redis(server.url);
-  const connect = async (): Promise<RedisClient> => {
-    let isClosed = false;
-    return {
-      async send(command, args) {
-        const sentAt = performance.now();
-        const reply = isClosed ? undefined : await redis.call(command, ...args);
-        isClosed ||= performance.now() - sentAt > 300;
-        if (isClosed) throw new Error('The client is closed');
-        return reply;
-      },
-    };
+/** The client closes for good when a reply takes over 300 ms. */
+function closingAfterSlowReply(send: Send): Send {
+  let isClosed = false;
+  return async (command, args) => {
+    const sentAt = performance.now();
+    const reply = isClosed ? undefined : await send(command, args);
+    isClosed ||= performance.now() - sentAt > 300;
+    if (isClosed) throw new Error('The client is closed');
+    return reply;
   };
-  const checks = clientChecks({
-    connect,
-    disconnect: () => {},
-    send: (command, ...args) => redis.call(command, ...args),
-  });
-  return await runCheck(checks, 'does not reply').finally(() => redis.disconnect());
+}
+
+/**
+ * The client is correct, but does not keep the order of requests. The reply to the copy of a request
+ * is 100 ms late. A request that is sent in that time travels 200 ms, and so can be overtaken.
+ */
+function unordered(send: Send): Send {
+  const unanswered = new Set<string>();
+  let lateReplies = 0;
+  return async (command, args) => {
+    const request = JSON.stringify([command, args]);
+    if (unanswered.has(request)) {
+      lateReplies += 1;
+      const reply = await send(command, args);
+      await delay(100);
+      lateReplies -= 1;
+      return reply;
+    }
+    unanswered.add(request);
+    if (lateReplies > 0) await delay(200);
+    return send(command, args).finally(() => unanswered.delete(request));
+  };
 }
 
 describe('the check of a client whose server does not reply', () => {
@@ -64,18 +93,25 @@ describe('the check of a client whose server does not reply', () => {
   together(
     'is repeated if the pause of the server was over before the client was tried',
     async () => {
-      expect(await runWithMissedPauses(1)).to.equal(undefined);
+      expect(await checkSilentServer({missedPauses: 1})).to.equal(undefined);
+    },
+  );
+
+  together(
+    'passes with the long pause if the requests of a client overtake each other',
+    async () => {
+      expect(await checkSilentServer({missedPauses: 1, wrap: unordered})).to.equal(undefined);
     },
   );
 
   together('fails if the client stays closed after one slow reply', async () => {
-    const error = await rejectionOf(runWithFragileClient());
+    const error = await rejectionOf(checkSilentServer({wrap: closingAfterSlowReply}));
 
     expect(error).to.be.an.instanceOf(QuorumError);
   });
 
   together('fails if no call ever throws', async () => {
-    const error = await rejectionOf(runWithMissedPauses(Infinity));
+    const error = await rejectionOf(checkSilentServer({missedPauses: Infinity}));
 
     expect(String(error)).to.include('no QuorumError');
   });
@@ -84,7 +120,7 @@ describe('the check of a client whose server does not reply', () => {
 describe('the check that a waiter gets a released lock at once', () => {
   const memory = new MemoryNodes();
 
-  const send: RedisClient['send'] = async (command, args) => {
+  const send: Send = async (command, args) => {
     await new Promise((resolve) => setTimeout(resolve, 200));
     return at(memory.all, 0).send(command, args);
   };
