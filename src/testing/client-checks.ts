@@ -38,7 +38,7 @@ const MAX_HANDOVER_MS = 200;
 // A lock with this TTL expires during a check, unless its renewal works.
 const TTL_MS = 2000;
 
-// How long the server is paused, and the work under a lock whose acquisition the pause delays. On a
+// The pauses of the server. `work` runs under a lock whose acquisition the pause has delayed. On a
 // busy machine, the first pause can be over before the check has sent its request. The check is then
 // repeated with the second pause.
 const PAUSES = [
