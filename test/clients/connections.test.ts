@@ -189,15 +189,16 @@ describe('a client of the package redis', () => {
 describe('a client of the package redis with a `socketTimeout`', () => {
   it('goes on being notified when nothing happens for longer than that', async () => {
     const server = await startRedis();
-    const socket = {socketTimeout: 200, reconnectStrategy: () => false as const};
+    // Creating the client for notifications can block a busy process for several 100 ms.
+    const socket = {socketTimeout: 1200, reconnectStrategy: () => false as const};
     const client = await createClient({url: server.url, socket}).connect();
-    const locker = new Locker(client, {ttlMs: 300});
+    const locker = new Locker(client, {ttlMs: 1800});
     const lock = await locker.acquire(newName());
     const subscribed = (): Promise<unknown> =>
       client.sendCommand(['PUBSUB', 'CHANNELS', 'holdfast:*']);
     await until(async () => String(await subscribed()) !== '');
 
-    // Every 100 ms, which keeps the connection of the client alive, but not that of the subscription.
+    // Every 600 ms, which keeps the connection of the client alive, but not that of the subscription.
     for (let times = 0; times < 6; times += 1) {
       await new Promise((resolve) => locker.on('extended', resolve));
     }

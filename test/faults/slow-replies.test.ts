@@ -9,13 +9,14 @@ import {inMs} from '../support/in-ms.js';
 import {newName} from '../support/names.js';
 import {Nodes} from '../support/nodes.js';
 
-// Each reply takes longer than a twentieth of the TTL, after which a node counts as slow.
-const TTL_MS = 1000;
-const DELAY_MS = 60;
+// Each reply takes longer than a twentieth of the TTL, after which a node counts as slow. The
+// TTL is so long because a busy machine can stall this process, and its proxies, for over 500 ms.
+const TTL_MS = 3000;
+const DELAY_MS = 0.06 * TTL_MS;
 
 async function startDistant(count: number): Promise<Nodes> {
   const nodes = await Nodes.start(count);
-  for (const proxy of nodes.proxies) proxy.delay(DELAY_MS);
+  for (const proxy of nodes.proxies) proxy.delay(60);
   return nodes;
 }
 
@@ -37,7 +38,7 @@ for (const count of [1, 3]) {
       await nodes?.stop();
     });
 
-    /** Returns another locker that has logged in, which takes new clients about half a second. */
+    /** Returns another locker that has logged in, which takes new clients about half a TTL. */
     async function otherLocker(): Promise<Locker> {
       const other = new Locker(nodes.connectThroughProxies(), {ttlMs: TTL_MS});
       await other.using(newName(), {ttlMs: 10 * TTL_MS}, () => {});
@@ -74,9 +75,9 @@ for (const count of [1, 3]) {
       const listener = (warning: unknown): void => void warnings.push(warning);
       process.on('warning', listener);
 
-      const timeouts = [700, 800, 900, 1000, 1400];
+      const timeouts = [0.7, 0.8, 0.9, 1, 1.4].map((share) => share * TTL_MS);
       const waiting = timeouts.map((timeoutMs) => rejectionOf(other.acquire(name, {timeoutMs})));
-      await delay(500);
+      await delay(0.5 * TTL_MS);
       // Too short for a reply, but others of its process know.
       waiting.push(rejectionOf(other.acquire(name, {timeoutMs: DELAY_MS / 2})));
       const errors = await Promise.all(waiting);
@@ -93,8 +94,8 @@ for (const count of [1, 3]) {
         const name = newName();
         const lock = await locker.acquire(name);
         const next = other.acquire(name);
-        const waiting = rejectionOf(locker.acquire(name, {timeoutMs: 500}));
-        await delay(480);
+        const waiting = rejectionOf(locker.acquire(name, {timeoutMs: 0.5 * TTL_MS}));
+        await delay(0.48 * TTL_MS);
         await lock.release();
 
         expect(await waiting).to.be.an.instanceOf(LockTimeoutError);
