@@ -14,9 +14,12 @@ import {Nodes} from '../support/nodes.js';
 const TTL_MS = 3000;
 const DELAY_MS = 0.06 * TTL_MS;
 
+// The tests of nodes that hang have their own TTLs and timeouts.
+const DELAY_BEFORE_HANG_MS = 60;
+
 async function startDistant(count: number): Promise<Nodes> {
   const nodes = await Nodes.start(count);
-  for (const proxy of nodes.proxies) proxy.delay(60);
+  for (const proxy of nodes.proxies) proxy.delay(DELAY_BEFORE_HANG_MS);
   return nodes;
 }
 
@@ -25,11 +28,15 @@ for (const count of [1, 3]) {
     const together = concurrentTests();
     let nodes: Nodes;
     let locker: Locker;
+    let redlock: Redlock;
 
     before(async () => {
       nodes = await Nodes.start(count);
       locker = new Locker(nodes.connectThroughProxies(), {ttlMs: TTL_MS});
+      redlock = new Redlock(nodes.connectThroughProxies(), {retryCount: 0});
+      // The clients log in before the delay begins, because a login would take about half a TTL.
       await locker.using(newName(), () => {});
+      await redlock.using([newName()], TTL_MS, async () => {});
       for (const proxy of nodes.proxies) proxy.delay(DELAY_MS);
     });
 
@@ -104,10 +111,6 @@ for (const count of [1, 3]) {
     );
 
     together('work with the class of redlock 5', async () => {
-      const redlock = new Redlock(nodes.connectThroughProxies(), {retryCount: 0});
-      // The login of the new clients would take almost half of the short TTL.
-      await redlock.using([newName()], 10 * TTL_MS, async () => {});
-
       const lock = await redlock.acquire([newName()], TTL_MS);
       await redlock.extend(lock, TTL_MS);
       await redlock.release(lock);
