@@ -9,7 +9,7 @@ import {BasicClientSideCache, createClient, createCluster} from 'redis';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {rejectionOf} from '../support/rejection.js';
-import {closedPort} from '../support/servers/free-port.js';
+import {freePort} from '../support/servers/free-port.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
@@ -234,7 +234,7 @@ describe('an error of a client for which the application has no listener', () =>
     const printed: unknown[] = [];
     const {error: print} = console;
     console.error = (text: unknown) => void printed.push(text);
-    const client = new Redis(await closedPort(), '127.0.0.1', {retryStrategy: () => 60_000});
+    const client = new Redis(await freePort(), '127.0.0.1', {retryStrategy: () => 60_000});
     using _ = closing(() => {
       console.error = print;
       client.disconnect();
@@ -249,7 +249,7 @@ describe('an error of a client for which the application has no listener', () =>
   });
 
   it('is thrown while a locker waits for the connection, as redis throws it otherwise', async () => {
-    const client = createClient({socket: {port: await closedPort(), host: '127.0.0.1'}});
+    const client = createClient({socket: {port: await freePort(), host: '127.0.0.1'}});
     using _ = closing(() => client.isOpen && client.destroy());
     const connecting = rejectionOf(client.connect());
     await using locker = new Locker(client);

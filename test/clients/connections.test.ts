@@ -189,7 +189,7 @@ describe('a client of the package redis', () => {
 describe('a client of the package redis with a `socketTimeout`', () => {
   it('goes on being notified when nothing happens for longer than that', async () => {
     const server = await startRedis();
-    // Creating the client for notifications can block a busy process for several hundred milliseconds.
+    // Creating the client for notifications can block a busy process for hundreds of milliseconds.
     const socket = {socketTimeout: 1200, reconnectStrategy: () => false as const};
     const client = await createClient({url: server.url, socket}).connect();
     const locker = new Locker(client, {ttlMs: 1800});

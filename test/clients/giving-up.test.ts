@@ -5,7 +5,7 @@ import {Redis} from 'ioredis';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {rejectionOf} from '../support/rejection.js';
-import {closedPort} from '../support/servers/free-port.js';
+import {freePort} from '../support/servers/free-port.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
@@ -95,7 +95,7 @@ describe('a client that has lost its connection', () => {
         await using locker = new Locker(opened.client);
         await locker.using(newName(), () => {});
 
-        target.port = await closedPort();
+        target.port = await freePort();
         proxy.cut();
         await until(() => opened.hasEnded());
         target.port = server.port;

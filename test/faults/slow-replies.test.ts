@@ -34,7 +34,8 @@ for (const count of [1, 3]) {
       nodes = await Nodes.start(count);
       locker = new Locker(nodes.connectThroughProxies(), {ttlMs: TTL_MS});
       redlock = new Redlock(nodes.connectThroughProxies(), {retryCount: 0});
-      // The clients log in before the delay begins, because a login would take about half a TTL.
+      // The clients log in before the delay begins. Otherwise the login would use most of the 2 s
+      // that Redlock allows for its first attempt.
       await locker.using(newName(), () => {});
       await redlock.using([newName()], TTL_MS, async () => {});
       for (const proxy of nodes.proxies) proxy.delay(DELAY_MS);
