@@ -265,7 +265,8 @@ describe('a locker with `replicas: 1`', () => {
 
   for (const [kind, lockOf] of Object.entries(kinds)) {
     it(`loses ${kind} when the replica stops confirming it, before anybody else can have it`, async () => {
-      await using own = new Locker(redis, {replicas: 1, ttlMs: 600});
+      // With a short TTL, a stall of a busy process would become the reason for the loss.
+      await using own = new Locker(redis, {replicas: 1, ttlMs: 3000});
       const lock = await lockOf(own);
 
       await withoutReplica(() => until(() => lock.signal.aborted));
@@ -275,7 +276,7 @@ describe('a locker with `replicas: 1`', () => {
         // The thread tells only that it has not extended the lock.
         kind.includes('thread')
           ? 'it could not be extended in time'
-          : 'it could not be extended in time (node 0: 0 of 1 replicas confirmed in 25 ms)',
+          : 'it could not be extended in time (node 0: 0 of 1 replicas confirmed in 75 ms)',
       );
     });
   }
