@@ -2,8 +2,6 @@ import {expect} from 'chai';
 import {Locker, LockTimeoutError, type RedisClient} from 'holdfast';
 import {Redis} from 'ioredis';
 import {once} from 'node:events';
-import {hostname} from 'node:os';
-import {setTimeout as pass} from 'node:timers/promises';
 import {inspect} from 'node:util';
 
 import {concurrentTests} from '../support/concurrent-tests.js';
@@ -64,47 +62,6 @@ describe('an error message', () => {
     },
   );
 
-  together(
-    'says which of several names is held, and by whom, also when another one was taken just now',
-    async () => {
-      const names = [newName(), newName(), newName()] as const;
-      await using holder = new Locker(topology.connect(), {label: 'invoices'});
-      await using other = new Locker(topology.connect(), {label: 'other'});
-      await using locker = new Locker(topology.connect());
-      await holder.acquire(names[1]);
-
-      const waiting = messageOf(locker.acquire(names, {timeoutMs: 1000}));
-      await pass(600);
-      await other.acquire(names[0]);
-
-      expect(await waiting).to.match(
-        new RegExp(`: "${names[1]}" is held by process \\d+ on \\S+ \\("invoices"\\)\\. Raise `),
-      );
-    },
-  );
-
-  together('says how many permits are held, and by whom', async () => {
-    await using locker = new Locker(topology.connect(), {label: 'crawler', timeoutMs: 500});
-    await using other = new Locker(topology.connect(), {timeoutMs: 500});
-    const name = newName();
-    const [own, others] = [locker, other].map((each) => each.semaphore(name, {permits: 4}));
-
-    await own?.acquire({permits: 3});
-    const messages = [
-      await messageOf(own?.acquire({permits: 2}) ?? Promise.resolve()),
-      await messageOf(others?.acquire({permits: 2}) ?? Promise.resolve()),
-    ];
-    await others?.acquire();
-    messages.push(await messageOf(own?.acquire() ?? Promise.resolve()));
-
-    const holders = messages.map((message) => / ms: (.+)\. (?:If|Raise) /.exec(message)?.[1]);
-    expect(holders).to.deep.equal([
-      '3 of 4 permits are held by this process ("crawler")',
-      `3 of 4 permits are held by process ${process.pid} on ${hostname()} ("crawler")`,
-      '4 of 4 permits are held by this process ("crawler") and 1 other process',
-    ]);
-  });
-
   together('says that the lock is busy, also to callers who waited behind others', async () => {
     const name = newName();
     await using holder = new Locker(topology.connect());
@@ -156,19 +113,6 @@ describe('an error message', () => {
       expect(messages[1]).to.include('WRONGPASS').and.to.include('check the user name');
     },
   );
-
-  it('names the holder when a caller has waited in vain', async () => {
-    const name = newName();
-    await using holder = new Locker(topology.connect());
-    await using locker = new Locker(topology.connect());
-    await holder.acquire(name, {label: 'nightly'});
-
-    const message = await messageOf(locker.acquire(name, {timeoutMs: 50}));
-
-    expect(message).to.match(
-      /within 50 ms: it is held by process \d+ on \S+ \("nightly"\)\. Raise /,
-    );
-  });
 
   it('says that the same process has the lock', async () => {
     const name = newName();

@@ -178,7 +178,13 @@ for (const layout of layouts) {
       const [one, other] = both(2, name);
       await Promise.all([one.acquire(), one.acquire()]);
 
-      const error = await rejectionOf(other.acquire({timeoutMs: 300}));
+      // The lookup of the holder ends after 100 ms, so a call that came back later is repeated.
+      let error: unknown;
+      await until(async () => {
+        const startedAt = performance.now();
+        error = await rejectionOf(other.acquire({timeoutMs: 300}));
+        return performance.now() - startedAt < 390;
+      });
 
       expect(error)
         .to.have.property('message')

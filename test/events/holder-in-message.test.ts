@@ -1,0 +1,75 @@
+// These tests run in virtual time, because the lookup of the holder ends after 100 ms, and a real
+// server on a busy machine can take longer.
+
+import {expect} from 'chai';
+import {Locker, type LockerOptions} from 'holdfast';
+import {hostname} from 'node:os';
+
+import {MemoryNodes} from '../support/memory-nodes.js';
+import {at} from '../support/nodes.js';
+import {rejectionOf} from '../support/rejection.js';
+
+const ANOTHER_PROCESS = `process ${process.pid} on ${hostname()}`;
+
+describe('the message for a caller that has waited in vain', () => {
+  const memory = new MemoryNodes();
+
+  const newLocker = (options: LockerOptions = {}): Locker => new Locker(at(memory.all, 0), options);
+  const run = <T>(promise: Promise<T>): Promise<T> => memory.clock.until(promise);
+  const messageOf = async (promise: Promise<unknown>): Promise<string> =>
+    String(await run(rejectionOf(promise)));
+
+  it('names the holder', async () => {
+    await run(newLocker().acquire('a', {label: 'nightly'}));
+
+    const message = await messageOf(newLocker().acquire('a', {timeoutMs: 50}));
+
+    expect(message).to.include(
+      `within 50 ms: it is held by ${ANOTHER_PROCESS} ("nightly"). Raise `,
+    );
+  });
+
+  it('says which of several names is held, and by whom, also when another one was taken just now', async () => {
+    await run(newLocker({label: 'invoices'}).acquire('b'));
+
+    const waiting = rejectionOf(newLocker().acquire(['a', 'b', 'c'], {timeoutMs: 1000}));
+    await memory.clock.advance(600);
+    await run(newLocker({label: 'other'}).acquire('a'));
+
+    expect(String(await run(waiting))).to.include(
+      `: "b" is held by ${ANOTHER_PROCESS} ("invoices"). Raise `,
+    );
+  });
+
+  it('says how many permits are held, and by whom', async () => {
+    const own = newLocker({label: 'crawler', timeoutMs: 500}).semaphore('a', {permits: 4});
+    const others = newLocker({timeoutMs: 500}).semaphore('a', {permits: 4});
+
+    await run(own.acquire({permits: 3}));
+    const messages = [
+      await messageOf(own.acquire({permits: 2})),
+      await messageOf(others.acquire({permits: 2})),
+    ];
+    await run(others.acquire());
+    messages.push(await messageOf(own.acquire()));
+
+    const holders = messages.map((message) => / ms: (.+)\. (?:If|Raise) /.exec(message)?.[1]);
+    expect(holders).to.deep.equal([
+      '3 of 4 permits are held by this process ("crawler")',
+      `3 of 4 permits are held by ${ANOTHER_PROCESS} ("crawler")`,
+      '4 of 4 permits are held by this process ("crawler") and 1 other process',
+    ]);
+  });
+
+  it('says "somebody else" if the lookup of the holder would take over 100 ms', async () => {
+    await run(newLocker().acquire('a', {label: 'nightly'}));
+    const distant = memory.start({}, [at(memory.all, 0)]);
+    distant.slow([0], {delayMs: 150});
+
+    const error = await distant.run((locker) =>
+      rejectionOf(locker.acquire('a', {timeoutMs: 1000})),
+    );
+
+    expect(String(error)).to.include('it is held by somebody else. Raise ');
+  });
+});
