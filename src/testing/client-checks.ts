@@ -179,7 +179,11 @@ export function clientChecks<Client extends SupportedClient>(
         await send('CLIENT', 'PAUSE', String(pauseMs));
         const outcome = await impatient.tryAcquire(name).catch((error: unknown) => error);
         await impatient.close();
-        await pair.other.using(name, {timeoutMs: 3 * pauseMs}, work);
+        const timeoutMs = 3 * pauseMs;
+        await pair.other.using(name, {timeoutMs}, work);
+        // `using` also succeeds if its release fails. So a second one has to show that the lock is
+        // free, and that the client still works.
+        await pair.other.using(name, {timeoutMs}, () => {});
 
         if (outcome instanceof QuorumError) return;
         if (outcome instanceof Error) throw outcome;

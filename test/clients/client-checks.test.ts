@@ -51,14 +51,29 @@ async function checkSilentServer({missedPauses = 0, wrap}: Conditions): Promise<
   }
 }
 
-/** The client closes for good when a reply takes over 300 ms. */
+// Far below the pause of the server, because a stall of the test can use up most of that pause.
+const SLOW_REPLY_MS = 100;
+
+/** The client closes for good instead of delivering a slow reply. */
 function closingAfterSlowReply(send: Send): Send {
   let isClosed = false;
   return async (command, args) => {
     const sentAt = performance.now();
     const reply = isClosed ? undefined : await send(command, args);
-    isClosed ||= performance.now() - sentAt > 300;
+    isClosed ||= performance.now() - sentAt > SLOW_REPLY_MS;
     if (isClosed) throw new Error('The client is closed');
+    return reply;
+  };
+}
+
+/** The client delivers a slow reply, and refuses all later requests. */
+function refusingAfterSlowReply(send: Send): Send {
+  let isClosed = false;
+  return async (command, args) => {
+    if (isClosed) throw new Error('The client is closed');
+    const sentAt = performance.now();
+    const reply = await send(command, args);
+    isClosed ||= performance.now() - sentAt > SLOW_REPLY_MS;
     return reply;
   };
 }
@@ -106,6 +121,12 @@ describe('the check of a client whose server does not reply', () => {
 
   together('fails if the client stays closed after one slow reply', async () => {
     const error = await rejectionOf(checkSilentServer({wrap: closingAfterSlowReply}));
+
+    expect(error).to.be.an.instanceOf(QuorumError);
+  });
+
+  together('fails if the client delivers a slow reply, and then stays closed', async () => {
+    const error = await rejectionOf(checkSilentServer({wrap: refusingAfterSlowReply}));
 
     expect(error).to.be.an.instanceOf(QuorumError);
   });
