@@ -61,15 +61,22 @@ describe('the message for a caller that has waited in vain', () => {
     ]);
   });
 
-  it('says "somebody else" if the lookup of the holder would take over 100 ms', async () => {
-    await run(newLocker().acquire('a', {label: 'nightly'}));
-    const distant = memory.start({}, [at(memory.all, 0)]);
-    distant.slow([0], {delayMs: 150});
+  // The lookup needs three round trips: for the lock, for its waiter and for its holder.
+  for (const {roundTripMs, holder} of [
+    {roundTripMs: 32, holder: ANOTHER_PROCESS},
+    {roundTripMs: 35, holder: 'somebody else'},
+  ]) {
+    it(`waits 100 ms for the lookup of the holder, with round trips of ${roundTripMs} ms`, async () => {
+      await run(newLocker().acquire('a'));
+      const distant = memory.start({}, [at(memory.all, 0)]);
+      await distant.run((locker) => locker.inspect('load the script'));
+      distant.slow([0], {delayMs: roundTripMs});
 
-    const error = await distant.run((locker) =>
-      rejectionOf(locker.acquire('a', {timeoutMs: 1000})),
-    );
+      const error = await distant.run((locker) =>
+        rejectionOf(locker.acquire('a', {timeoutMs: 1000})),
+      );
 
-    expect(String(error)).to.include('it is held by somebody else. Raise ');
-  });
+      expect(String(error)).to.include(`it is held by ${holder}. Raise `);
+    });
+  }
 });
