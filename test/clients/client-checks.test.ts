@@ -23,7 +23,7 @@ interface Conditions {
   /** For so many pauses of the server, the machine stalls until the pause is over. */
   readonly missedPauses?: number;
   /** Changes how a client sends its requests. */
-  readonly wrap?: (send: Send) => Send;
+  readonly wrap?: (send: Send, hasPauseBegun: () => boolean) => Send;
 }
 
 async function checkSilentServer({missedPauses = 0, wrap}: Conditions): Promise<void> {
@@ -35,7 +35,8 @@ async function checkSilentServer({missedPauses = 0, wrap}: Conditions): Promise<
     async connect() {
       const redis = new Redis(server.url);
       connections.push(redis);
-      return wrap ? {send: wrap((command, args) => redis.call(command, ...args))} : redis;
+      const send: Send = (command, args) => redis.call(command, ...args);
+      return wrap ? {send: wrap(send, () => pauses > 0)} : redis;
     },
     disconnect: () => {},
     async send(command, ...args) {
@@ -51,29 +52,29 @@ async function checkSilentServer({missedPauses = 0, wrap}: Conditions): Promise<
   }
 }
 
-// Far below the pause of the server, because a stall of the test can use up most of that pause.
-const SLOW_REPLY_MS = 100;
+// For the next two clients, a reply is slow if its request was sent after the pause began. They do
+// not measure the time, because a stall of the test can use up most of the pause.
 
 /** The client closes for good instead of delivering a slow reply. */
-function closingAfterSlowReply(send: Send): Send {
+function closingAfterSlowReply(send: Send, hasPauseBegun: () => boolean): Send {
   let isClosed = false;
   return async (command, args) => {
-    const sentAt = performance.now();
+    const isSlow = hasPauseBegun();
     const reply = isClosed ? undefined : await send(command, args);
-    isClosed ||= performance.now() - sentAt > SLOW_REPLY_MS;
+    isClosed ||= isSlow;
     if (isClosed) throw new Error('The client is closed');
     return reply;
   };
 }
 
 /** The client delivers a slow reply, and refuses all later requests. */
-function refusingAfterSlowReply(send: Send): Send {
+function refusingAfterSlowReply(send: Send, hasPauseBegun: () => boolean): Send {
   let isClosed = false;
   return async (command, args) => {
     if (isClosed) throw new Error('The client is closed');
-    const sentAt = performance.now();
+    const isSlow = hasPauseBegun();
     const reply = await send(command, args);
-    isClosed ||= performance.now() - sentAt > SLOW_REPLY_MS;
+    isClosed ||= isSlow;
     return reply;
   };
 }
