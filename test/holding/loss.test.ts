@@ -194,11 +194,16 @@ describe('the loss of a lock', () => {
       String(await client.client('LIST'))
         .trim()
         .split('\n').length;
-    await using one = new Locker(client, {ttlMs: 1000});
+    let sleptMs = 0;
+    const clocks = {monotonic: () => performance.now(), wall: () => Date.now() + sleptMs};
+    await using one = new Locker(client, {ttlMs: 100_000, clocks});
     const before = await count();
-
-    const lock = await one.acquire(newName(), {maxHoldMs: 300});
+    const lock = await one.acquire(newName(), {maxHoldMs: 20_000});
     await until(async () => (await count()) > before);
+
+    // The tick itself has to find the loss, which it does only if it is less than a quarter of the
+    // TTL late.
+    sleptMs = 20_000;
     await until(async () => (await count()) === before);
 
     expect(lock.isHeld).to.equal(false);
