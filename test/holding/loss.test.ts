@@ -200,9 +200,11 @@ describe('the loss of a lock', () => {
     const before = await count();
     const lock = await one.acquire(newName(), {maxHoldMs: 20_000});
     await until(async () => (await count()) > before);
+    // Subscribing causes extra ticks of the heartbeat, but a regular tick has to find the loss.
+    await pass(200);
 
-    // The tick itself has to find the loss, which it does only if it is less than a quarter of the
-    // TTL late.
+    // This step makes the next tick 20 s late. That is less than a quarter of the TTL, so the tick
+    // itself finds the loss.
     sleptMs = 20_000;
     await until(async () => (await count()) === before);
 
