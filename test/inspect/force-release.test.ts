@@ -1,10 +1,12 @@
 import {expect} from 'chai';
-import {Locker, LockLostError, QuorumError, type Lock} from 'holdfast';
+import {Locker, LockLostError, QuorumError, type Lock, type RedisClient} from 'holdfast';
 import {MemoryRedis} from 'holdfast/testing';
+import type {Redis} from 'ioredis';
 
+import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
-import {layouts} from '../support/topologies.js';
+import {layouts, oneNode} from '../support/topologies.js';
 import {rejectionOf} from '../support/rejection.js';
 import {untilSubscribed} from '../support/subscribed.js';
 import {until} from '../support/until.js';
@@ -36,6 +38,61 @@ describe('forceRelease', () => {
       expect(next.fence).to.be.above(lock.fence);
     });
   }
+
+  it('is noticed by a holder whose client waits in a blocking command', async () => {
+    const topology = await oneNode.get();
+    const client = at(topology.connect(), 0) as Redis;
+    await using holder = new Locker(client, long);
+    await using other = new Locker(topology.connect(), long);
+    const name = newName();
+    const lock = await holder.acquire(name);
+    // A new subscription causes a renewal, which would otherwise be the one to find the loss.
+    await new Promise((resolve) => holder.on('extended', resolve));
+    client.blpop(newName(), 0).catch(() => {});
+
+    await other.forceRelease(name);
+
+    await isLost(lock);
+  });
+
+  describe("when the holder's requests fail", () => {
+    const nodes = new MemoryNodes();
+
+    /** Releases a lock by force while the next `failures` requests of its holder fail. */
+    async function forceReleaseWith(failures: number): Promise<{lock: Lock; requests: number}> {
+      const node = at(nodes.all, 0);
+      let [isTroubled, requests] = [false, 0];
+      const client: RedisClient = {
+        subscribe: (channel, onMessage) => node.subscribe(channel, onMessage),
+        async send(command, args) {
+          if (isTroubled && (requests += 1) <= failures) throw new Error('Connection is closed.');
+          return node.send(command, args);
+        },
+      };
+      const lock = await nodes.clock.until(new Locker(client, long).acquire('a'));
+      await nodes.clock.advance(1000);
+
+      isTroubled = true;
+      await nodes.start(long, [node]).run((other) => other.forceRelease('a'));
+      await nodes.clock.advance(1000);
+      return {lock, requests};
+    }
+
+    it('is noticed before the next extension, if one request fails', async () => {
+      const {lock} = await forceReleaseWith(1);
+
+      expect(lock.signal.aborted).to.equal(true);
+    });
+
+    it('makes the holder ask only twice, and is noticed with the next extension', async () => {
+      const {lock, requests} = await forceReleaseWith(2);
+      const wasNoticedEarly = lock.signal.aborted;
+      await nodes.clock.advance(long.ttlMs / 3);
+
+      expect({requests, wasNoticedEarly}).to.deep.equal({requests: 2, wasNoticedEarly: false});
+      expect(lock.signal.aborted).to.equal(true);
+    });
+  });
 
   describe('with three nodes', () => {
     let nodes: readonly MemoryRedis[];
