@@ -203,8 +203,10 @@ async function forNotifications(subject: Subject): Promise<void> {
   await subject.expectInPlace(lock);
   const channel = `holdfast:${lock.token.slice(0, 12)}`;
   await until(() => subject.scene.servers.hasSubscriber(channel), PATIENCE_MS);
+  // In a busy process, holdfast can replace a slow connection while `forceRelease` waits for its
+  // reply. That call then throws, because holdfast never sends a release by force twice.
+  await until(() => otherLocker.forceRelease(name).then(() => true), PATIENCE_MS);
   // No renewal is due, so only a notification can tell the holder of its loss.
-  await otherLocker.forceRelease(name);
   await until(() => lock.signal.aborted, PATIENCE_MS);
 }
 
