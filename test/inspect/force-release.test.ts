@@ -58,38 +58,53 @@ describe('forceRelease', () => {
   describe("when the holder's requests fail", () => {
     const nodes = new MemoryNodes();
 
-    /** Releases a lock by force while the next `failures` requests of its holder fail. */
-    async function forceReleaseWith(failures: number): Promise<{lock: Lock; requests: number}> {
+    /**
+     * Releases a lock by force while the next `failures` requests for its token fail. Each failure
+     * takes `failureMs` on the holder's clock, and no timer runs during that time.
+     */
+    async function forceReleaseWith({failures = 1, failureMs = 0}) {
       const node = at(nodes.all, 0);
-      let [isTroubled, requests] = [false, 0];
+      let troubledToken: string | undefined;
+      let [requests, aheadMs] = [0, 0];
       const client: RedisClient = {
         subscribe: (channel, onMessage) => node.subscribe(channel, onMessage),
         async send(command, args) {
-          if (isTroubled && (requests += 1) <= failures) throw new Error('Connection is closed.');
-          return node.send(command, args);
+          const isTroubled = args.some((arg) => arg === troubledToken);
+          if (isTroubled) requests += 1;
+          if (!isTroubled || requests > failures) return node.send(command, args);
+          aheadMs += failureMs;
+          throw new Error('Connection is closed.');
         },
       };
-      const lock = await nodes.clock.until(new Locker(client, long).acquire('a'));
+      const clocks = {monotonic: () => performance.now() + aheadMs, wall: () => Date.now()};
+      const lock = await nodes.clock.until(new Locker(client, {...long, clocks}).acquire('a'));
       await nodes.clock.advance(1000);
 
-      isTroubled = true;
+      troubledToken = lock.token;
       await nodes.start(long, [node]).run((other) => other.forceRelease('a'));
       await nodes.clock.advance(1000);
       return {lock, requests};
     }
 
     it('is noticed before the next extension, if one request fails', async () => {
-      const {lock} = await forceReleaseWith(1);
+      const {lock} = await forceReleaseWith({failures: 1});
 
       expect(lock.signal.aborted).to.equal(true);
     });
 
     it('makes the holder ask only twice, and is noticed with the next extension', async () => {
-      const {lock, requests} = await forceReleaseWith(2);
+      const {lock, requests} = await forceReleaseWith({failures: 2});
       const wasNoticedEarly = lock.signal.aborted;
       await nodes.clock.advance(long.ttlMs / 3);
 
       expect({requests, wasNoticedEarly}).to.deep.equal({requests: 2, wasNoticedEarly: false});
+      expect(lock.signal.aborted).to.equal(true);
+    });
+
+    it('does not make the holder ask again after its lock has expired', async () => {
+      const {lock, requests} = await forceReleaseWith({failures: 1, failureMs: long.ttlMs});
+
+      expect(requests).to.equal(1);
       expect(lock.signal.aborted).to.equal(true);
     });
   });
