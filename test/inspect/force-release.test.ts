@@ -107,6 +107,19 @@ describe('forceRelease', () => {
       expect(requests).to.equal(1);
       expect(lock.signal.aborted).to.equal(true);
     });
+
+    // Requests without a pause between them would keep a finished process alive.
+    it('is looked for only once in each heartbeat by a holder without renewals', async () => {
+      const holder = nodes.start({...long, nodeTimeoutMs: 500}, [at(nodes.all, 0)]);
+      await holder.run((locker) => locker.acquire('a', {keepAlive: false}));
+      await nodes.clock.advance(long.ttlMs / 3 - 2000);
+      holder.slow([0], {lossRate: 1});
+      const before = holder.scripts;
+
+      await nodes.clock.advance(3000);
+
+      expect(holder.scripts - before).to.equal(1);
+    });
   });
 
   describe('with three nodes', () => {
