@@ -60,9 +60,10 @@ describe('forceRelease', () => {
 
     /**
      * Releases a lock by force while the next `failures` requests for its token fail. Each failure
-     * takes `failureMs` on the holder's clock, and no timer runs during that time.
+     * takes `failureMs` on the holder's clock, and no timer runs during that time. With `releases`,
+     * the holder releases its lock before the failure arrives.
      */
-    async function forceReleaseWith({failures = 1, failureMs = 0}) {
+    async function forceReleaseWith({failures = 1, failureMs = 0, releases = false}) {
       const node = at(nodes.all, 0);
       let troubledToken: string | undefined;
       let [requests, aheadMs] = [0, 0];
@@ -73,6 +74,7 @@ describe('forceRelease', () => {
           if (isTroubled) requests += 1;
           if (!isTroubled || requests > failures) return node.send(command, args);
           aheadMs += failureMs;
+          if (releases) await lock.release();
           throw new Error('Connection is closed.');
         },
       };
@@ -108,8 +110,17 @@ describe('forceRelease', () => {
       expect(lock.signal.aborted).to.equal(true);
     });
 
+    it('does not make the holder ask again after it has released its lock', async () => {
+      // A node that does not know the release script would need two requests for the release.
+      await nodes.start(long).run(async (locker) => (await locker.acquire('b')).release());
+
+      const {requests} = await forceReleaseWith({failures: 1, releases: true});
+
+      expect(requests, 'one check and one release').to.equal(2);
+    });
+
     // Requests without a pause between them would keep a finished process alive.
-    it('is looked for only once in each heartbeat by a holder without renewals', async () => {
+    it('does not repeat the regular check of a holder without renewals', async () => {
       const holder = nodes.start({...long, nodeTimeoutMs: 500}, [at(nodes.all, 0)]);
       await holder.run((locker) => locker.acquire('a', {keepAlive: false}));
       await nodes.clock.advance(long.ttlMs / 3 - 2000);
