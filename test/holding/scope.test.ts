@@ -9,11 +9,10 @@ import {listenersOf} from '../support/listeners.js';
 import {PendingTimers} from '../support/pending-timers.js';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
-import {atRest} from '../support/at-rest.js';
 import {lockerWithNodes} from '../support/lockers.js';
+import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {fenceKeyOf, keyOf} from '../support/nodes.js';
-import {callsOf} from '../support/stats.js';
 
 /** Runs a program to its end, and returns what it prints. */
 async function outputOf(program: string, ...args: readonly string[]): Promise<string> {
@@ -37,10 +36,6 @@ describe('a critical section', () => {
     await own.locker.using(newName(), steal);
   }
 
-  /** How many scripts the first server has run, once no more are coming. */
-  const requests = (): Promise<number> =>
-    atRest(async () => (await callsOf(own.nodes.redis(0), 'evalsha'))[0] ?? 0);
-
   it('returns what its work returns, and holds the lock meanwhile', async () => {
     const name = newName();
 
@@ -51,24 +46,6 @@ describe('a critical section', () => {
 
     expect(result).to.be.within(1, 500);
     await until(async () => (await own.nodes.count(keyOf(name))) === 0, 1000);
-  });
-
-  it('releases the lock once, however it ends', async () => {
-    const before = await requests();
-
-    await own.locker.using(newName(), (lock) => lock.release());
-    await rejectionOf(
-      own.locker.using(newName(), async (lock) => {
-        await lock.release();
-        throw new Error('late');
-      }),
-    );
-    {
-      await using lock = await own.locker.acquire(newName());
-      await lock.release();
-    }
-
-    expect((await requests()) - before).to.equal(6);
   });
 
   it('throws the error of its work, also when the lock was lost, and releases the lock', async () => {
@@ -146,5 +123,29 @@ describe('a critical section', () => {
 
   it('keeps its process until it has been acquired, also without a connection', async () => {
     expect(await outputOf('workers/waiting.worker.js')).to.equal('acquired\n');
+  });
+});
+
+// Real nodes that reply at different times cause further scripts, which raise fencing counters.
+describe('a critical section in virtual time', () => {
+  const nodes = new MemoryNodes();
+
+  it('releases the lock once, however it ends', async () => {
+    const holder = nodes.start();
+
+    await holder.run(async (locker) => {
+      await locker.using('a', (lock) => lock.release());
+      await rejectionOf(
+        locker.using('b', async (lock) => {
+          await lock.release();
+          throw new Error('late');
+        }),
+      );
+      await using lock = await locker.acquire('c');
+      await lock.release();
+    });
+    await nodes.clock.advance(1000);
+
+    expect(holder.scripts / nodes.all.length, 'three acquisitions and three releases').to.equal(6);
   });
 });
