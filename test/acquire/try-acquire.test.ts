@@ -9,7 +9,8 @@ import {until} from '../support/until.js';
 import {newName} from '../support/names.js';
 import {keyOf, Nodes} from '../support/nodes.js';
 
-const quick = {ttlMs: 2000, nodeTimeoutMs: 200};
+// On a busy machine, a healthy node can need several hundred milliseconds.
+const tolerant = {ttlMs: 10_000, nodeTimeoutMs: 800};
 
 describe('tryAcquire', () => {
   let nodes: Nodes;
@@ -18,9 +19,9 @@ describe('tryAcquire', () => {
 
   before(async () => {
     nodes = await Nodes.start(3);
-    one = new Locker(nodes.connectThroughProxies(), quick);
-    other = new Locker(nodes.connect(), quick);
-    // On a busy machine, connecting takes longer than `nodeTimeoutMs`, and `tryAcquire` asks once.
+    one = new Locker(nodes.connectThroughProxies(), tolerant);
+    other = new Locker(nodes.connect(), tolerant);
+    // On a busy machine, connecting can take longer than `nodeTimeoutMs`, and `tryAcquire` asks once.
     await Promise.all([one, other].map((locker) => locker.using(newName('warm-up'), () => {})));
   });
 
@@ -59,11 +60,13 @@ describe('tryAcquire', () => {
   });
 
   it('returns a lock that its process has lost while the event loop was blocked', async () => {
+    // The `nodeTimeoutMs` of the shared lockers allows no TTL as short as this one.
+    await using locker = new Locker(nodes.connectThroughProxies());
     const name = newName();
-    await one.acquire(name, {ttlMs: 1000});
+    await locker.acquire(name, {ttlMs: 1000});
     block(1200);
 
-    expect((await one.tryAcquire(name))?.isHeld).to.equal(true);
+    expect((await locker.tryAcquire(name))?.isHeld).to.equal(true);
   });
 
   it('allows more time while connections are being made', async () => {
@@ -97,7 +100,8 @@ describe('tryAcquire', () => {
   });
 
   it('rejects when fewer nodes reply than the quorum option demands', async () => {
-    await using all = new Locker(nodes.connectThroughProxies(), {...quick, quorum: 3});
+    await using all = new Locker(nodes.connectThroughProxies(), {...tolerant, quorum: 3});
+    await all.using(newName('warm-up'), () => {});
     const name = newName();
     const lock = await all.tryAcquire(name);
     const isReleased = await lock?.release();

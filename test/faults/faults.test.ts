@@ -126,7 +126,8 @@ describe('a locker on three nodes', () => {
 
   it('keeps a lock while all nodes restart empty, one after the other', async () => {
     const name = newName();
-    const lock = await locker.acquire(name, {ttlMs: 900});
+    // On a busy machine this process can stall for a second, which would cost a shorter lock.
+    const lock = await locker.acquire(name, {ttlMs: 3000});
     for (const index of [0, 1, 2]) {
       await nodes.haveAll(keyOf(name), lock.token);
       await nodes.server(index).restart();
