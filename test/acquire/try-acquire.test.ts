@@ -62,6 +62,7 @@ describe('tryAcquire', () => {
   it('returns a lock that its process has lost while the event loop was blocked', async () => {
     // The `nodeTimeoutMs` of the shared lockers allows no TTL as short as this one.
     await using locker = new Locker(nodes.connectThroughProxies());
+    await locker.using(newName('warm-up'), () => {});
     const name = newName();
     await locker.acquire(name, {ttlMs: 1000});
     block(1200);
