@@ -51,23 +51,25 @@ describe('the number of requests to real servers', () => {
   onEachLayout(
     'is two for each node and uncontended section',
     async ({topology, locker, nodes}) => {
-      // A server that does not know a script gets it again, so these names reach every master first.
+      // A server that does not know a script costs a further request. Sixty random names reach every
+      // master of a Cluster, and another locker sends them so that the counted locker stays new.
       await using other = new Locker(topology.connect());
       for (let turn = 0; turn < 60; turn += 1) await other.using(newName('warm-up'), () => {});
 
       const costs: number[] = [];
-      for (let round = 0; round < 20 && costs.length < 4; round += 1) {
+      let spareRounds = 4;
+      while (costs.length < 4) {
         const before = await requestsTo(topology);
         const startedAt = performance.now();
         for (let turn = 0; turn < 10; turn += 1) await locker.using(newName(), () => {});
         const cost = (await requestsTo(topology)) - before;
-        // A request without a reply is rightly sent again after 500 ms. The time includes the
-        // counting, which waits for every server, because a section waits only for a quorum.
-        const hasStalled = performance.now() - startedAt > 450;
-        if (!hasStalled) costs.push(cost);
+        // A request without a reply is rightly sent again after a twentieth of the TTL, or 500 ms.
+        // The time includes the counting, because a section does not wait for every server.
+        const mayHaveStalled = performance.now() - startedAt > 450;
+        if (mayHaveStalled && spareRounds > 0) spareRounds -= 1;
+        else costs.push(cost);
       }
 
-      expect(costs, 'rounds without a stall').to.have.lengthOf(4);
       // A new counter starts from the clock, in steps. Nodes that are asked on both sides of a step are made to agree.
       expect(Math.min(...costs)).to.equal(2 * nodes * 10);
       for (const each of costs) expect(each).to.be.at.most(2 * nodes * 10 + nodes * 3);
