@@ -52,11 +52,12 @@ describe('the number of requests to real servers', () => {
     'is two for each node and uncontended section',
     async ({topology, locker, nodes}) => {
       // A server that does not know a script costs a further request. Sixty random names reach every
-      // master of a Cluster, and another locker sends them so that the counted locker stays new.
+      // master of a Cluster. Another locker uses them, so that early requests of `locker` still count.
       await using other = new Locker(topology.connect());
-      for (let turn = 0; turn < 60; turn += 1) await other.using(newName('warm-up'), () => {});
+      await Promise.all(Array.from({length: 60}, () => other.using(newName('warm-up'), () => {})));
 
       const costs: number[] = [];
+      // On servers that are always slow, every round looks like a stall, so only four are repeated.
       let spareRounds = 4;
       while (costs.length < 4) {
         const before = await requestsTo(topology);
