@@ -51,13 +51,15 @@ describe('the number of requests to real servers', () => {
   onEachLayout(
     'is two for each node and uncontended section',
     async ({topology, locker, nodes}) => {
-      // A server that does not know a script costs a further request. Sixty random names reach every
-      // master of a Cluster. Another locker uses them, so that early requests of `locker` still count.
+      // A server that does not know a script costs a further request. Sixty random names reach
+      // every master of a Cluster. Another locker uses the names, because sixty more sections on
+      // `locker` could hide extra requests in its early sections.
       await using other = new Locker(topology.connect());
       await Promise.all(Array.from({length: 60}, () => other.using(newName('warm-up'), () => {})));
 
       const costs: number[] = [];
-      // On servers that are always slow, every round looks like a stall, so only four are repeated.
+      // On servers that are always slow, every round looks like a stall, so at most four rounds
+      // are measured again.
       let spareRounds = 4;
       while (costs.length < 4) {
         const before = await requestsTo(topology);
