@@ -2,7 +2,7 @@ import {clientOf} from '#internal/redis/clients/index.js';
 import {expect} from 'chai';
 import {Locker, type SupportedClient} from 'holdfast';
 import {ScriptManager} from 'holdfast/utilities';
-import {Redis} from 'ioredis';
+import {Redis, type RedisOptions} from 'ioredis';
 import {once} from 'node:events';
 import {BasicClientSideCache, createClient, createCluster} from 'redis';
 
@@ -215,7 +215,13 @@ describe('an ioredis client whose server has become a replica', () => {
       await using promoted = await startRedis();
       const target = {host: old.host, port: old.port};
       await using proxy = await startProxy(target);
-      const client = new Redis(proxy.url, {reconnectOnError: () => isAsked});
+      const client = new Redis(proxy.url, {
+        connectionName: isAsked ? 'asks' : 'stays',
+        // ioredis calls this function as a method of its options.
+        reconnectOnError(this: RedisOptions) {
+          return this.connectionName === 'asks';
+        },
+      });
       using _ = closing(() => client.disconnect());
       await using locker = new Locker(client);
       await locker.using(newName(), () => {});
