@@ -1,0 +1,193 @@
+// One fail-over of a Sentinel group, and which of its two masters the application's client is on.
+//
+// The old master still calls itself a master, so its role says nothing. The first of these signs
+// that applies decides:
+//
+//   the client's connection                                    leads to
+//   was made to an address that only one of the masters has    that master
+//   has told the `run_id` of its server                        the new master if that is its ID
+//   existed before the new master could be reached             the old master
+//   has existed at any time within FAIL_OVER_MS                an unknown master
+//   was made later, when all sentinels name the new master     the new master
+//
+// The address says nothing if `natMap` leads both masters to one load balancer.
+//
+// Locks avoid every connection but one to the new master. A connection is ended only if it leads to
+// the old master, because a client that reconnects sends the application's commands again.
+import {inBackground} from '../../../common/background.js';
+import type {Sender} from '../client.js';
+import {runIdOf} from '../shared/role.js';
+import type {Promotion} from './replies.js';
+
+/**
+ * How long a fail-over lasts. Sentinel demotes a living old master after ten seconds. If the
+ * selected replica has not become the master by then, it never will.
+ */
+export const FAIL_OVER_MS = 10_000;
+
+/** The client is made to reconnect, or is asked for its server, at most this often. */
+const DISTURB_INTERVAL_MS = 250;
+
+/** The application's client of a Sentinel group. */
+export interface SentinelUser extends Sender {
+  /** Returns the client's connection to a master, or undefined while it has none. */
+  connection(): ClientConnection | undefined;
+  /** Makes the client connect again, if it can. */
+  reconnect?(): void;
+}
+
+export interface ClientConnection {
+  /** A value that is the same for as long as the connection lasts. */
+  readonly id: unknown;
+  /** The address to which the client has connected, before any lookup of a host name. */
+  readonly address: string;
+  /** False during the login. */
+  readonly isReady: boolean;
+}
+
+/** What a fail-over needs to know about the servers that the sentinels announce. */
+export interface AnnouncedServers {
+  /** Returns the address at which the client reaches a server. */
+  mapAddress(address: string): string;
+  /** Resolves to the `run_id` of a server, or to undefined if no sentinel tells it. */
+  runIdOf(address: string): Promise<string | undefined>;
+}
+
+type Side = 'old' | 'new' | 'unknown';
+
+export class FailOver {
+  /** The address of the new master, as the sentinels announce it. */
+  readonly newMaster: string;
+  readonly #client: SentinelUser;
+  readonly #servers: AnnouncedServers;
+  /** The addresses at which the client reaches the two masters; undefined if they share one. */
+  readonly #addresses: {readonly old: string; readonly new: string} | undefined;
+  readonly #endsAt = performance.now() + FAIL_OVER_MS;
+  #isPromoted = false;
+  /** The `id` of the last connection that the client had before the fail-over was over. */
+  #suspectId: unknown;
+  /** The latest connection whose side was proved by its age or by a `run_id`. */
+  #proof: {readonly id: unknown; readonly side: Side} | undefined;
+  /** The `run_id` of the new master, once it has been asked for. */
+  #runId: Promise<string | undefined> | undefined;
+  /** When the client may be asked for the `run_id` of its server again. */
+  #identifyAt = 0;
+  /** The connection that the client was asked to end last, and when. */
+  #dismissed: (ClientConnection & {readonly at: number}) | undefined;
+
+  constructor({from, to}: Promotion, client: SentinelUser, servers: AnnouncedServers) {
+    this.newMaster = to;
+    this.#client = client;
+    this.#servers = servers;
+    const addresses = {old: servers.mapAddress(from), new: servers.mapAddress(to)};
+    this.#addresses = addresses.old === addresses.new ? undefined : addresses;
+  }
+
+  /** False while the replica is only selected, and the fail-over can still be called off. */
+  get isPromoted(): boolean {
+    return this.#isPromoted;
+  }
+
+  /** Whether the sentinels have had the time to finish. The client may still be behind. */
+  get isOver(): boolean {
+    return performance.now() > this.#endsAt;
+  }
+
+  /** Whether a connection to the address of the new master can still lead to the old master. */
+  get isAddressInDoubt(): boolean {
+    return this.#addresses === undefined && !this.isOver;
+  }
+
+  /** Whether the client is connected, but its address does not tell to which master. */
+  get isClientAddressUnknown(): boolean {
+    const connection = this.#client.connection();
+    return connection !== undefined && this.#sideOfAddress(connection) === undefined;
+  }
+
+  get isClientOnOldMaster(): boolean {
+    const connection = this.#client.connection();
+    return connection !== undefined && this.#sideOf(connection) === 'old';
+  }
+
+  /** Whether the client is ready on the new master. */
+  get hasClientArrived(): boolean {
+    const connection = this.#client.connection();
+    return connection?.isReady === true && this.#sideOf(connection) === 'new';
+  }
+
+  /** Notes an announcement of this fail-over. */
+  announced({isOnlySelected, isFresh}: Promotion): void {
+    const connection = this.#client.connection();
+    // The client finds a new address only when the sentinels name it. But a shared address can move
+    // as soon as the replica is promoted, which the sentinels announce up to a second later.
+    const provesOld = this.#addresses === undefined ? isOnlySelected : isFresh;
+    if (provesOld && !this.#isPromoted && connection !== undefined) {
+      this.#proof = {id: connection.id, side: 'old'};
+    }
+    this.#isPromoted ||= !isOnlySelected;
+  }
+
+  /** Looks at the client's connection, and ends it if it leads to the former master. */
+  examineClient(): void {
+    const connection = this.#client.connection();
+    if (connection === undefined) return;
+    if (!this.isOver) this.#suspectId = connection.id;
+    if (!this.#isPromoted) return;
+
+    // A later connection stays, because the old master may have become the master again unnoticed.
+    const isSuspect = connection.id === this.#suspectId;
+    if (isSuspect && this.#sideOf(connection) === 'old') this.#dismiss(connection);
+    inBackground(this.#identifyServer());
+  }
+
+  /**
+   * Resolves to whether a server has the `run_id` of the new master, or to undefined if the server
+   * or the sentinels do not tell. Rejects if the connection to the server fails.
+   */
+  async isNewMaster(server: Sender): Promise<boolean | undefined> {
+    const expected = await (this.#runId ??= this.#servers.runIdOf(this.newMaster));
+    const actual = expected === undefined ? undefined : await runIdOf(server);
+    return actual === undefined ? undefined : actual === expected;
+  }
+
+  #sideOf(connection: ClientConnection): Side {
+    const {id} = connection;
+    const proved = this.#proof?.id === id ? this.#proof?.side : undefined;
+    const isSuspect = !this.isOver || id === this.#suspectId;
+    return this.#sideOfAddress(connection) ?? proved ?? (isSuspect ? 'unknown' : 'new');
+  }
+
+  #sideOfAddress({address}: ClientConnection): Side | undefined {
+    if (address === this.#addresses?.new) return 'new';
+    return address === this.#addresses?.old ? 'old' : undefined;
+  }
+
+  /** Asks the client to end a connection: once during its login, and once when it is ready. */
+  #dismiss(connection: ClientConnection): void {
+    const now = performance.now();
+    const {id, isReady, at = -Infinity} = this.#dismissed ?? {};
+    const isRepeated = id === connection.id && isReady === connection.isReady;
+    if (isRepeated || now - at < DISTURB_INTERVAL_MS) return;
+    this.#dismissed = {...connection, at: now};
+    this.#client.reconnect?.();
+  }
+
+  /** Asks the client for the `run_id` of its server, if the address does not tell the server. */
+  async #identifyServer(): Promise<void> {
+    const client = this.#client;
+    const isNeeded = client.connection()?.isReady === true && this.isClientAddressUnknown;
+    if (!isNeeded || performance.now() < this.#identifyAt) return;
+
+    this.#identifyAt = Infinity;
+    try {
+      const isNewMaster = await this.isNewMaster(client);
+      // Without the permissions for this question, asking again is of no use.
+      if (isNewMaster === undefined) return;
+      // A client that has reconnected meanwhile has sent the question again on its new connection.
+      this.#proof = {id: client.connection()?.id, side: isNewMaster ? 'new' : 'old'};
+    } catch {
+      // The connection has broken, so the next one is asked.
+    }
+    this.#identifyAt = performance.now() + DISTURB_INTERVAL_MS;
+  }
+}

@@ -1,0 +1,90 @@
+// A sentinel that says each step of a fail-over when a test tells it to, and demotes no server. A
+// real sentinel cannot be stopped between two steps.
+import {once} from 'node:events';
+import {createServer, type AddressInfo, type Socket} from 'node:net';
+import {setImmediate as nextTurn} from 'node:timers/promises';
+
+import type {Address} from '../../clients/support/place.js';
+
+const list = (...items: readonly string[]): string =>
+  `*${items.length}\r\n${items.map((item) => `$${item.length}\r\n${item}\r\n`).join('')}`;
+
+export interface Announcer {
+  readonly address: Address;
+  isListenedTo(): boolean;
+  /** Gives this port to the clients that ask for the master from now on. */
+  name(port: number): void;
+  /** Publishes the first step of a fail-over. */
+  select(port: number): Promise<void>;
+  /** Names a port, and publishes the second step. */
+  promote(port: number, host?: string): Promise<void>;
+  /** Publishes the last step. */
+  announce(port: number, host?: string): Promise<void>;
+  /** Names a port, and publishes the last step. */
+  switchTo(port: number): Promise<void>;
+  stop(): void;
+}
+
+/** Starts a sentinel that knows its servers under `ownHost`, and first names `firstPort`. */
+export async function startAnnouncer(
+  ownHost: string,
+  firstPort: number,
+  replica: {readonly port: number; readonly runId: string},
+): Promise<Announcer> {
+  let port = String(firstPort);
+  const sockets = new Set<Socket>();
+  const listeners = new Set<Socket>();
+  const replicaFacts = {ip: ownHost, port: `${replica.port}`, runid: replica.runId, flags: 'slave'};
+  const replyTo = (command: string, socket: Socket): string => {
+    const [, channel] = /subscribe\r\n\S+\r\n(\S+)/.exec(command) ?? [];
+    if (channel === '+switch-master') listeners.add(socket);
+    if (channel !== undefined) return list('subscribe', channel, '1');
+    if (command.includes('hello')) return "-ERR unknown command 'HELLO'\r\n";
+    if (command.includes('get-master-addr')) return list(ownHost, port);
+    if (/replicas|slaves/.test(command)) {
+      return `*1\r\n${list(...Object.entries(replicaFacts).flat())}`;
+    }
+    return command.includes('sentinel') ? list() : '+OK\r\n';
+  };
+  const server = createServer((socket) => {
+    sockets.add(socket.setNoDelay().on('error', () => {}));
+    socket.on('data', (data) => {
+      const commands = String(data)
+        .toLowerCase()
+        .split(/(?=\*\d+\r\n)/);
+      for (const command of commands) socket.write(replyTo(command, socket));
+    });
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+
+  /** Resolves when this process has had a turn of the event loop to read the message. */
+  const publish = async (channel: string, message: string): Promise<void> => {
+    for (const socket of listeners) socket.write(list('message', channel, message));
+    await nextTurn();
+    await nextTurn();
+  };
+  const aboutReplica = (nextPort: number, host: string): string =>
+    `slave ${host}:${nextPort} ${host} ${nextPort} @ main ${host} ${firstPort}`;
+  const name = (nextPort: number): void => void (port = String(nextPort));
+  const announce = (nextPort: number, host = ownHost): Promise<void> =>
+    publish('+switch-master', `main ${host} ${firstPort} ${host} ${nextPort}`);
+  return {
+    address: {host: '127.0.0.1', port: (server.address() as AddressInfo).port},
+    isListenedTo: () => listeners.size > 0,
+    name,
+    announce,
+    select: (nextPort: number) => publish('+selected-slave', aboutReplica(nextPort, ownHost)),
+    promote(nextPort: number, host = ownHost): Promise<void> {
+      name(nextPort);
+      return publish('+promoted-slave', aboutReplica(nextPort, host));
+    },
+    switchTo(nextPort: number): Promise<void> {
+      name(nextPort);
+      return announce(nextPort);
+    },
+    stop(): void {
+      server.close();
+      for (const socket of sockets) socket.destroy();
+    },
+  };
+}
