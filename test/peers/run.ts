@@ -24,6 +24,7 @@ const TEST_FILES = [
   'connections/reconnecting-fail-overs.slow.js',
   'clients/conformance.slow.js',
   'clients/sentinel-access.test.js',
+  'fail-over/application-client.test.js',
   'clients/replicas.test.js',
   'clients/key-prefix.test.js',
   'peers/projects.js',
