@@ -26,7 +26,7 @@ describe('a planned fail-over', () => {
   before(ownServersOnly);
 
   it('causes a warning if it could promote a replica that has not confirmed the newest locks', async () => {
-    await using group = await startSentinel(SENTINEL_NAME, SILENCE_MS, 2, [10]);
+    await using group = await startSentinel(SENTINEL_NAME, SILENCE_MS, 2, {priorities: [10]});
     const {name, sentinels} = group;
     const warning = once(process, 'warning');
     const client = new Redis({sentinels: sentinels.map(({host, port}) => ({host, port})), name});

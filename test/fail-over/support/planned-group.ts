@@ -34,6 +34,19 @@ async function replicatedUntil({url}: RedisServer, replicas: number): Promise<nu
   return confirmedAt;
 }
 
+/**
+ * Lets Sentinels turn the old master into a replica about two seconds after a fail-over, instead of
+ * ten. It has no effect before Redis 7.
+ */
+export async function hurrySentinels(sentinels: readonly RedisServer[]): Promise<void> {
+  for (const {url} of sentinels) {
+    const sentinel = new Redis(url, {enableReadyCheck: false, protocol: 2});
+    const periods = ['INFO-PERIOD', 500, 'PUBLISH-PERIOD', 400];
+    await sentinel.call('SENTINEL', 'DEBUG', ...periods).catch(() => {});
+    sentinel.disconnect();
+  }
+}
+
 /** A master with replicas and three sentinels, which fails over when it is told to. */
 export class PlannedGroup implements AsyncDisposable {
   readonly #group: SentinelGroup;
@@ -70,17 +83,8 @@ export class PlannedGroup implements AsyncDisposable {
     return {client, close: () => client.destroy()};
   }
 
-  /**
-   * Lets the Sentinels turn the old master into a replica about two seconds after a fail-over,
-   * instead of ten. It has no effect before Redis 7.
-   */
-  async hurry(): Promise<void> {
-    for (const {url} of this.#group.sentinels) {
-      const sentinel = new Redis(url, {enableReadyCheck: false, protocol: 2});
-      const periods = ['INFO-PERIOD', 500, 'PUBLISH-PERIOD', 400];
-      await sentinel.call('SENTINEL', 'DEBUG', ...periods).catch(() => {});
-      sentinel.disconnect();
-    }
+  hurry(): Promise<void> {
+    return hurrySentinels(this.#group.sentinels);
   }
 
   /** Lets the replicas miss everything that the master is told from now on. */

@@ -15,6 +15,7 @@
 // Locks avoid every connection but one to the new master. A connection is ended only if it leads to
 // the old master, because a client that reconnects sends the application's commands again.
 import {inBackground} from '../../../common/background.js';
+import {unref} from '../../../common/runtime.js';
 import type {Sender} from '../client.js';
 import {runIdOf} from '../shared/role.js';
 import type {Promotion} from './replies.js';
@@ -25,8 +26,8 @@ import type {Promotion} from './replies.js';
  */
 export const FAIL_OVER_MS = 10_000;
 
-/** The client is made to reconnect, or is asked for its server, at most this often. */
-const DISTURB_INTERVAL_MS = 250;
+/** The minimum pause between two questions for a `run_id`, and between two reconnects. */
+const PAUSE_MS = 250;
 
 /** The application's client of a Sentinel group. */
 export interface SentinelUser extends Sender {
@@ -119,9 +120,11 @@ export class FailOver {
   announced({isOnlySelected, isFresh}: Promotion): void {
     const connection = this.#client.connection();
     // The client finds a new address only when the sentinels name it. But a shared address can move
-    // as soon as the replica is promoted, which the sentinels announce up to a second later.
-    const provesOld = this.#addresses === undefined ? isOnlySelected : isFresh;
-    if (provesOld && !this.#isPromoted && connection !== undefined) {
+    // as soon as the replica is promoted, which the sentinels announce up to a second later. A login
+    // of that second counts as old all the same: it may hang for good, and has no commands to repeat.
+    const mayHaveMoved = this.#addresses === undefined && !isOnlySelected;
+    const isOld = isFresh && (!mayHaveMoved || connection?.isReady === false);
+    if (isOld && !this.#isPromoted && connection !== undefined) {
       this.#proof = {id: connection.id, side: 'old'};
     }
     this.#isPromoted ||= !isOnlySelected;
@@ -145,9 +148,18 @@ export class FailOver {
    * or the sentinels do not tell. Rejects if the connection to the server fails.
    */
   async isNewMaster(server: Sender): Promise<boolean | undefined> {
-    const expected = await (this.#runId ??= this.#servers.runIdOf(this.newMaster));
+    const expected = await (this.#runId ??= this.#askForRunId());
     const actual = expected === undefined ? undefined : await runIdOf(server);
     return actual === undefined ? undefined : actual === expected;
+  }
+
+  /** A sentinel forgets all IDs for a moment when it switches, so it is asked until the end. */
+  async #askForRunId(): Promise<string | undefined> {
+    for (;;) {
+      const runId = await this.#servers.runIdOf(this.newMaster);
+      if (runId !== undefined || this.isOver) return runId;
+      await new Promise((resolve) => unref(setTimeout(resolve, PAUSE_MS)));
+    }
   }
 
   #sideOf(connection: ClientConnection): Side {
@@ -167,7 +179,7 @@ export class FailOver {
     const now = performance.now();
     const {id, isReady, at = -Infinity} = this.#dismissed ?? {};
     const isRepeated = id === connection.id && isReady === connection.isReady;
-    if (isRepeated || now - at < DISTURB_INTERVAL_MS) return;
+    if (isRepeated || now - at < PAUSE_MS) return;
     this.#dismissed = {...connection, at: now};
     this.#client.reconnect?.();
   }
@@ -188,6 +200,6 @@ export class FailOver {
     } catch {
       // The connection has broken, so the next one is asked.
     }
-    this.#identifyAt = performance.now() + DISTURB_INTERVAL_MS;
+    this.#identifyAt = performance.now() + PAUSE_MS;
   }
 }

@@ -15,14 +15,16 @@ export interface Promotion {
   readonly isOnlySelected: boolean;
   /** False if the sentinels may have been naming the new master for a while. */
   readonly isFresh: boolean;
-  readonly groupName: string | undefined;
   /** The address of the old master. */
   readonly from: string;
   /** The address of the new master. */
   readonly to: string;
 }
 
-export function parsePromotion(channel: string, message: string): Promotion {
+export function parsePromotion(
+  channel: string,
+  message: string,
+): Promotion & {readonly groupName: string | undefined} {
   const words = message.split(' ');
   const addressAt = (index: number): string => `${words[index]}:${words[index + 1]}`;
   const positions =
@@ -40,6 +42,14 @@ export function parsePromotion(channel: string, message: string): Promotion {
  * What a sentinel knows of one server, such as `{ip: '10.0.0.2', port: '6379', flags: 'slave'}`.
  */
 export type ServerInfo = Readonly<Record<string, string>>;
+
+export const announcedAddressOf = ({ip, port}: ServerInfo): string => `${ip}:${port}`;
+
+/** The servers of a group, as one sentinel lists them. */
+export interface Group {
+  readonly master: ServerInfo | undefined;
+  readonly replicas: readonly ServerInfo[];
+}
 
 /**
  * Parses the reply to `SENTINEL MASTERS`, `SENTINEL REPLICAS` or `SENTINEL SENTINELS`. With RESP2,
