@@ -1,0 +1,38 @@
+import {expect} from 'chai';
+import {Locker} from 'holdfast';
+import {Redis} from 'ioredis';
+import {readFileSync} from 'node:fs';
+import tls from 'node:tls';
+
+import {newCertificate} from '../cli/support/certificate.js';
+import {closing} from '../clients/support/closing.js';
+import {freePort} from '../support/servers/free-port.js';
+import {ownServersOnly} from '../support/servers/own-servers-only.js';
+import {startRedis} from '../support/servers/start-redis.js';
+import {until} from '../support/until.js';
+import {Warnings} from '../support/warning.js';
+
+describe('a worker thread that does not trust the certificate of Redis', () => {
+  before(ownServersOnly);
+
+  it('causes a warning that names the option `tls.ca`', async () => {
+    await using certificate = await newCertificate();
+    const port = await freePort();
+    await using server = await startRedis({args: certificate.serverArgs(port)});
+    // Like `tls.setDefaultCACertificates` of newer versions, this affects only the main thread.
+    const {createSecureContext} = tls;
+    const ca = readFileSync(certificate.file);
+    tls.createSecureContext = (options) => createSecureContext({...options, ca});
+    const client = new Redis({host: server.host, port, tls: {servername: 'localhost'}});
+    using _ = closing(() => {
+      client.disconnect();
+      tls.createSecureContext = createSecureContext;
+    });
+    using warnings = new Warnings('HOLDFAST_KEEP_ALIVE');
+    await using locker = new Locker(client);
+
+    await locker.using('a', {keepAlive: 'worker'}, () => until(() => warnings.messages.length > 0));
+
+    expect(warnings.messages.join()).to.include('`tls.ca`').and.to.include('self-signed');
+  });
+});
