@@ -3,7 +3,7 @@ import {Locker} from 'holdfast';
 import {getOrSet} from 'holdfast/utilities';
 
 import {closing} from '../clients/support/closing.js';
-import {nodeRedisPackages} from '../clients/support/packages.js';
+import {ioredisPackages, nodeRedisPackages} from '../clients/support/packages.js';
 import {newName} from '../support/names.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
@@ -17,6 +17,23 @@ describe('further views of a client add no listeners to it', () => {
   });
 
   after(() => server.stop());
+
+  for (const each of ioredisPackages) {
+    it(`a \`Proxy\` around ${each.title}`, async () => {
+      const client = new each.Redis(server.url);
+      using _ = closing(() => client.disconnect());
+      const useProxy = async (): Promise<void> => {
+        await using locker = new Locker(new Proxy(client, {}));
+        await locker.using(newName('view'), () => {});
+      };
+      await useProxy();
+      const listeners = listenersOf(client);
+
+      for (let count = 0; count < 3; count += 1) await useProxy();
+
+      expect(listenersOf(client)).to.equal(listeners);
+    });
+  }
 
   for (const each of nodeRedisPackages) {
     it(each.title, async () => {
