@@ -48,3 +48,19 @@ describe('the error of a lock whose renewals fail', () => {
     expect(await errorAfter(['ERR too late'], TTL_MS)).to.include('too late');
   });
 });
+
+describe('the error of a lock with `maxHoldMs` whose process was stopped for longer than that', () => {
+  const memory = new MemoryNodes();
+
+  it('names the pause, because the lock has expired before that limit', async () => {
+    const process = memory.start({maxHoldMs: 5000});
+    const lock = await process.acquire();
+
+    process.machine.freeze();
+    await memory.clock.advance(6000);
+    process.machine.thaw();
+    await memory.clock.advance(10);
+
+    expect(String(lock.signal.reason)).to.include('the process stopped');
+  });
+});
