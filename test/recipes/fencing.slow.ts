@@ -36,8 +36,18 @@ interface Sqlite {
 }
 
 const DATABASES = {
-  PostgreSQL: {file: 'fenced-postgres', resource: 'text', start: () => Postgres.start()},
-  MariaDB: {file: 'fenced-mysql', resource: 'varbinary(255)', start: () => MariaDb.start()},
+  PostgreSQL: {
+    file: 'fenced-postgres',
+    resource: 'text',
+    endSession: 'select pg_terminate_backend(pg_backend_pid())',
+    start: () => Postgres.start(),
+  },
+  MariaDB: {
+    file: 'fenced-mysql',
+    resource: 'varbinary(255)',
+    endSession: 'kill connection_id()',
+    start: () => MariaDb.start(),
+  },
 };
 
 describe('the fencing recipes for databases', () => {
@@ -68,7 +78,7 @@ describe('the fencing recipes for databases', () => {
     return {late, next};
   }
 
-  for (const [title, {file, resource, start}] of Object.entries(DATABASES)) {
+  for (const [title, {file, resource, endSession, start}] of Object.entries(DATABASES)) {
     describe(`on ${title}`, () => {
       let database: Postgres | MariaDb;
       let pool: Database;
@@ -129,6 +139,22 @@ describe('the fencing recipes for databases', () => {
         await fenced(pool, next, deposit);
 
         expect(await rejectionOf(fenced(pool, late, deposit))).to.be.an.instanceOf(LockLostError);
+      });
+
+      it('reject, and leave the process alive, if the database ends the session', async () => {
+        await using lock = await locker.acquire(`${title} ended`);
+
+        const error = await rejectionOf(
+          fenced(pool, lock, async (db) => {
+            await db.query(endSession).catch(() => {});
+            await until(async () => (await rejectionOf(balance(db))) !== undefined);
+            await deposit(db);
+          }),
+        );
+        await fenced(pool, lock, deposit);
+
+        expect(error).to.be.an.instanceOf(Error);
+        expect(await balance(pool)).to.equal(110);
       });
 
       it('lose no update of a holder that is paused after it has read', async () => {
