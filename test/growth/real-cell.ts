@@ -3,6 +3,7 @@
 
 import {Nodes} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
+import {until} from '../support/until.js';
 import type {Condition} from './conditions.js';
 import {endingOf} from './endings.js';
 import {listenersOf} from './support/client-listeners.js';
@@ -41,7 +42,16 @@ export function testWithRealClients(
       deleteKey: (key) => Promise.all(working.map((redis) => redis.del(key))),
     });
     const last = nodes.server(condition.nodes - 1);
-    if (condition.lastNode === 'silent') await last.pause();
+    if (condition.lastNode === 'silent') {
+      await last.pause();
+      // The lockers rightly send every request until a reply is overdue, which takes 500 ms. An
+      // idle machine can run all rounds of a test in that time.
+      await until(async () => {
+        const before = commands();
+        for (const locker of [stage.locker, stage.rival]) await locker.using('silence', () => {});
+        return commands() === before;
+      });
+    }
     if (condition.lastNode === 'dead') await last.kill();
   });
 
