@@ -1,4 +1,7 @@
 import {expect} from 'chai';
+import {Locker, type Lock} from 'holdfast';
+import {Redis} from 'ioredis';
+import {setTimeout as pass} from 'node:timers/promises';
 
 import {connecting} from '../clients/support/clients.js';
 import {at} from '../support/nodes.js';
@@ -45,6 +48,36 @@ describe('a planned fail-over under load, with the usual timers of Sentinel,', f
     for (const {library, tallies} of experiences) {
       for (const tally of tallies) expectComplete(tally, library);
     }
+  });
+});
+
+describe('a client whose locker was closed in a fail-over, and that has missed the way back,', function () {
+  this.timeout(120_000);
+  before(ownServersOnly);
+
+  it('gets the locks of its next locker from the present master', async () => {
+    await using group = await PlannedGroup.start(1);
+    const clients = await Promise.all(libraries.map((library) => group.open(library)));
+    const lockers = clients.map(({client}) => new Locker(client));
+    await Promise.all(lockers.map((locker) => locker.using('first', () => pass(200))));
+
+    await group.promote();
+    await Promise.all(lockers.map((locker) => locker.close()));
+    // holdfast follows a fail-over closely for ten seconds.
+    await pass(11_000);
+    const {master} = await group.failOver();
+    const redis = new Redis(master);
+    const owners = [];
+    for (const {client, close} of clients) {
+      const locker = new Locker(client);
+      const isOnMaster = async ({token}: Lock) => (await redis.get('lock:next')) === token;
+      owners.push(await locker.using('next', isOnMaster).catch(String));
+      await locker.close();
+      await close();
+    }
+    redis.disconnect();
+
+    expect(owners).to.deep.equal(clients.map(() => true));
   });
 });
 

@@ -10,7 +10,9 @@
 //   has existed at any time within FAIL_OVER_MS                an unknown master
 //   was made later, when all sentinels name the new master     the new master
 //
-// The address says nothing if `natMap` leads both masters to one load balancer.
+// The address says nothing if `natMap` leads both masters to one load balancer. If the `run_id` is
+// secret too, every connection that is made after the promotion has to count as one to the new
+// master, because locks would otherwise be lost in each fail-over.
 //
 // Locks avoid every connection but one to the new master. A connection is ended only if it leads to
 // the old master, because a client that reconnects sends the application's commands again.
@@ -19,6 +21,7 @@ import {unref} from '../../../common/runtime.js';
 import type {Sender} from '../client.js';
 import {runIdOf} from '../shared/role.js';
 import type {Promotion} from './replies.js';
+import {warnOfSecretRunId} from './warnings.js';
 
 /**
  * How long a fail-over lasts. Sentinel demotes a living old master after ten seconds. If the
@@ -26,8 +29,11 @@ import type {Promotion} from './replies.js';
  */
 export const FAIL_OVER_MS = 10_000;
 
-/** The minimum pause between two questions for a `run_id`, and between two reconnects. */
+/** The minimum pause between two questions for a `run_id`. */
 const PAUSE_MS = 250;
+
+/** A sentinel forgets all IDs for a moment when it switches, so it is asked several times. */
+const RUN_ID_TRIES = 8;
 
 /** The application's client of a Sentinel group. */
 export interface SentinelUser extends Sender {
@@ -35,6 +41,8 @@ export interface SentinelUser extends Sender {
   connection(): ClientConnection | undefined;
   /** Makes the client connect again, if it can. */
   reconnect?(): void;
+  /** Calls `onChange` when a login begins and when it ends, until the returned function is called. */
+  watch?(onChange: () => void): () => void;
 }
 
 export interface ClientConnection {
@@ -67,14 +75,15 @@ export class FailOver {
   #isPromoted = false;
   /** The `id` of the last connection that the client had before the fail-over was over. */
   #suspectId: unknown;
-  /** The latest connection whose side was proved by its age or by a `run_id`. */
+  /** The latest connection that was judged by its age or by a `run_id`. */
   #proof: {readonly id: unknown; readonly side: Side} | undefined;
   /** The `run_id` of the new master, once it has been asked for. */
   #runId: Promise<string | undefined> | undefined;
+  #isRunIdSecret = false;
   /** When the client may be asked for the `run_id` of its server again. */
   #identifyAt = 0;
-  /** The connection that the client was asked to end last, and when. */
-  #dismissed: (ClientConnection & {readonly at: number}) | undefined;
+  /** The connection that the client was asked to end last. */
+  #dismissed: ClientConnection | undefined;
 
   constructor({from, to}: Promotion, client: SentinelUser, servers: AnnouncedServers) {
     this.newMaster = to;
@@ -124,8 +133,9 @@ export class FailOver {
     // of that second counts as old all the same: it may hang for good, and has no commands to repeat.
     const mayHaveMoved = this.#addresses === undefined && !isOnlySelected;
     const isOld = isFresh && (!mayHaveMoved || connection?.isReady === false);
-    if (isOld && !this.#isPromoted && connection !== undefined) {
-      this.#proof = {id: connection.id, side: 'old'};
+    const isJudged = !isOld && this.#proof !== undefined && this.#proof.id === connection?.id;
+    if (!this.#isPromoted && connection !== undefined && !isJudged) {
+      this.#proof = {id: connection.id, side: isOld ? 'old' : 'unknown'};
     }
     this.#isPromoted ||= !isOnlySelected;
   }
@@ -150,23 +160,30 @@ export class FailOver {
   async isNewMaster(server: Sender): Promise<boolean | undefined> {
     const expected = await (this.#runId ??= this.#askForRunId());
     const actual = expected === undefined ? undefined : await runIdOf(server);
-    return actual === undefined ? undefined : actual === expected;
+    if (actual !== undefined) return actual === expected;
+    this.#isRunIdSecret = true;
+    if (this.#addresses === undefined) warnOfSecretRunId();
+    return undefined;
   }
 
-  /** A sentinel forgets all IDs for a moment when it switches, so it is asked until the end. */
   async #askForRunId(): Promise<string | undefined> {
-    for (;;) {
+    for (let tries = 1; ; tries += 1) {
       const runId = await this.#servers.runIdOf(this.newMaster);
-      if (runId !== undefined || this.isOver) return runId;
+      if (runId !== undefined || tries === RUN_ID_TRIES) return runId;
       await new Promise((resolve) => unref(setTimeout(resolve, PAUSE_MS)));
     }
   }
 
   #sideOf(connection: ClientConnection): Side {
     const {id} = connection;
-    const proved = this.#proof?.id === id ? this.#proof?.side : undefined;
+    const byAddress = this.#sideOfAddress(connection);
+    if (byAddress !== undefined) return byAddress;
+    if (this.#proof !== undefined && this.#proof.id === id) {
+      // The `id` of a client of the package `redis` stays when the client reconnects to its address.
+      return this.#isRunIdSecret && this.isOver ? 'unknown' : this.#proof.side;
+    }
     const isSuspect = !this.isOver || id === this.#suspectId;
-    return this.#sideOfAddress(connection) ?? proved ?? (isSuspect ? 'unknown' : 'new');
+    return isSuspect && !this.#isRunIdSecret ? 'unknown' : 'new';
   }
 
   #sideOfAddress({address}: ClientConnection): Side | undefined {
@@ -176,11 +193,9 @@ export class FailOver {
 
   /** Asks the client to end a connection: once during its login, and once when it is ready. */
   #dismiss(connection: ClientConnection): void {
-    const now = performance.now();
-    const {id, isReady, at = -Infinity} = this.#dismissed ?? {};
-    const isRepeated = id === connection.id && isReady === connection.isReady;
-    if (isRepeated || now - at < PAUSE_MS) return;
-    this.#dismissed = {...connection, at: now};
+    const {id, isReady} = this.#dismissed ?? {};
+    if (id === connection.id && isReady === connection.isReady) return;
+    this.#dismissed = connection;
     this.#client.reconnect?.();
   }
 

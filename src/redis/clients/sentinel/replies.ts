@@ -51,6 +51,10 @@ export interface Group {
   readonly replicas: readonly ServerInfo[];
 }
 
+/** Returns the replica that a sentinel has selected, while that sentinel leads a fail-over. */
+export const selectedReplicaIn = ({replicas}: Group): ServerInfo | undefined =>
+  replicas.find(({flags = ''}) => /\bpromoted\b/.test(flags));
+
 /**
  * Parses the reply to `SENTINEL MASTERS`, `SENTINEL REPLICAS` or `SENTINEL SENTINELS`. With RESP2,
  * each server is a flat list of names and values. With RESP3, each server is an object.
