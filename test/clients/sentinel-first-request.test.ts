@@ -1,5 +1,6 @@
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
+import {setTimeout as pass} from 'node:timers/promises';
 import {createSentinel} from 'redis';
 
 import {at} from '../support/nodes.js';
@@ -11,7 +12,7 @@ import {closing} from './support/closing.js';
 describe('the first request with a Sentinel client of the package redis', () => {
   before(ownServersOnly);
 
-  it('does not use up its `nodeTimeoutMs` while it waits for a silent sentinel', async () => {
+  it('waits only once for a silent sentinel, so that a short lease is renewed', async () => {
     await using group = await startSentinel('main', 5000);
     await using proxy = await startProxy(at(group.sentinels, 0));
     const sentinelRootNodes = [{host: '127.0.0.1', port: proxy.port}];
@@ -20,9 +21,10 @@ describe('the first request with a Sentinel client of the package redis', () => 
     using _ = closing(() => client.destroy());
     proxy.hold();
 
-    await using locker = new Locker(client, {nodeTimeoutMs: 480});
-    const lock = await locker.tryAcquire('a');
+    await using locker = new Locker(client);
+    const lock = await locker.acquire('a', {ttlMs: 500});
+    await pass(1000);
 
-    expect(lock?.isHeld).to.equal(true);
+    expect(lock.isHeld).to.equal(true);
   });
 });

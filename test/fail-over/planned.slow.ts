@@ -2,10 +2,13 @@ import {expect} from 'chai';
 import {Locker, type Lock} from 'holdfast';
 import {Redis} from 'ioredis';
 import {setTimeout as pass} from 'node:timers/promises';
+import {createSentinel} from 'redis';
 
 import {connecting} from '../clients/support/clients.js';
+import {SENTINEL_NAME} from '../clients/support/place.js';
 import {at} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
+import {startProxy} from '../support/servers/proxy.js';
 import {expectUnharmed, failOverUnderLoad} from './support/clients-under-load.js';
 import {expectComplete, NO_RISK} from './support/counter.js';
 import {startClusterGroup} from './support/group.js';
@@ -78,6 +81,61 @@ describe('a client whose locker was closed in a fail-over, and that has missed t
     redis.disconnect();
 
     expect(owners).to.deep.equal(clients.map(() => true));
+  });
+});
+
+/** Connects a client that reaches each sentinel through a proxy. */
+async function connectThroughProxies({sentinels}: PlannedGroup) {
+  const proxies = await Promise.all(sentinels.map((sentinel) => startProxy(sentinel)));
+  const addresses = proxies.map(({port}) => ({host: '127.0.0.1', port}));
+  const client = createSentinel({
+    name: SENTINEL_NAME,
+    sentinelRootNodes: addresses.slice(0, 1),
+    nodeAddressMap: Object.fromEntries(
+      sentinels.map(({port}, index) => [`127.0.0.1:${port}`, at(addresses, index)]),
+    ),
+  });
+  await client.on('error', () => {}).connect();
+  const stop = async (): Promise<void> => {
+    await client.destroy();
+    await Promise.all(proxies.map((proxy) => proxy.stop()));
+  };
+  return {client, proxies, [Symbol.asyncDispose]: stop};
+}
+
+describe('a client of the package redis that stays on the old master', function () {
+  this.timeout(120_000);
+  before(ownServersOnly);
+
+  it('gives a new locker no second lock, even if a sentinel is too far for `nodeTimeoutMs`', async () => {
+    await using group = await PlannedGroup.start();
+    await using connected = await connectThroughProxies(group);
+    for (const proxy of connected.proxies) proxy.delay(20);
+    const redis = new Redis(await group.promote());
+    await redis.set('lock:invoice', 'somebody else').finally(() => redis.disconnect());
+
+    await using locker = new Locker(connected.client, {nodeTimeoutMs: 100});
+    const lock = await locker.tryAcquire('invoice').catch(() => null);
+
+    expect(lock?.isHeld).to.not.equal(true);
+  });
+
+  it('gets its locks from the new master while the sentinels are silent', async () => {
+    await using group = await PlannedGroup.start();
+    await using connected = await connectThroughProxies(group);
+    await using locker = new Locker(connected.client);
+    await locker.using('first', () => pass(500));
+    const master = await group.promote();
+    for (const proxy of connected.proxies) proxy.drop();
+    // By then holdfast has closed its idle connection, and no longer follows the fail-over closely.
+    await pass(11_000);
+
+    const redis = new Redis(master);
+    const isOnMaster = async ({token}: Lock) => (await redis.get('lock:next')) === token;
+    const outcome = await locker.using('next', isOnMaster).catch(String);
+    redis.disconnect();
+
+    expect(outcome).to.equal(true);
   });
 });
 

@@ -14,6 +14,10 @@ export interface Announcer {
   isListenedTo(): boolean;
   /** Gives this port to the clients that ask for the master from now on. */
   name(port: number): void;
+  /** Tells the `run_id` of the replica from now on, or else lists the replica without it. */
+  knowRunId(isKnown: boolean): void;
+  /** How often the replicas were asked for. */
+  listings(): number;
   /** Publishes the first step of a fail-over. */
   select(port: number): Promise<void>;
   /** Names a port, and publishes the second step. */
@@ -32,6 +36,7 @@ export async function startAnnouncer(
   replica: {readonly port: number; readonly runId: string},
 ): Promise<Announcer> {
   let port = String(firstPort);
+  let listings = 0;
   const sockets = new Set<Socket>();
   const listeners = new Set<Socket>();
   const replicaFacts = {ip: ownHost, port: `${replica.port}`, runid: replica.runId, flags: 'slave'};
@@ -42,6 +47,7 @@ export async function startAnnouncer(
     if (command.includes('hello')) return "-ERR unknown command 'HELLO'\r\n";
     if (command.includes('get-master-addr')) return list(ownHost, port);
     if (/replicas|slaves/.test(command)) {
+      listings += 1;
       return `*1\r\n${list(...Object.entries(replicaFacts).flat())}`;
     }
     return command.includes('sentinel') ? list() : '+OK\r\n';
@@ -72,6 +78,8 @@ export async function startAnnouncer(
     address: {host: '127.0.0.1', port: (server.address() as AddressInfo).port},
     isListenedTo: () => listeners.size > 0,
     name,
+    knowRunId: (isKnown) => void (replicaFacts.runid = isKnown ? replica.runId : ''),
+    listings: () => listings,
     announce,
     select: (nextPort: number) => publish('+selected-slave', aboutReplica(nextPort, ownHost)),
     promote(nextPort: number, host = ownHost): Promise<void> {

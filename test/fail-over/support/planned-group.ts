@@ -62,6 +62,11 @@ export class PlannedGroup implements AsyncDisposable {
     this.#sentinel = new Redis(at(group.sentinels, 0).url, {enableReadyCheck: false, protocol: 2});
   }
 
+  /** The first of the sentinels leads the planned fail-overs. */
+  get sentinels(): readonly RedisServer[] {
+    return this.#group.sentinels;
+  }
+
   /** Connects a client such as `redis 6`, with the settings that docs/redis-setups.md advises. */
   async open(library: string): Promise<Opened> {
     const sentinels = this.#group.sentinels.map(({host, port}) => ({host, port}));

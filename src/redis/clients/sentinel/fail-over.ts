@@ -32,9 +32,6 @@ export const FAIL_OVER_MS = 10_000;
 /** The minimum pause between two questions for a `run_id`. */
 const PAUSE_MS = 250;
 
-/** A sentinel forgets all IDs for a moment when it switches, so it is asked several times. */
-const RUN_ID_TRIES = 8;
-
 /** The application's client of a Sentinel group. */
 export interface SentinelUser extends Sender {
   /** Returns the client's connection to a master, or undefined while it has none. */
@@ -58,7 +55,7 @@ export interface ClientConnection {
 export interface AnnouncedServers {
   /** Returns the address at which the client reaches a server. */
   mapAddress(address: string): string;
-  /** Resolves to the `run_id` of a server, or to undefined if no sentinel tells it. */
+  /** Resolves to the `run_id` of a server; undefined if it is secret. Rejects if it is only late. */
   runIdOf(address: string): Promise<string | undefined>;
 }
 
@@ -155,21 +152,27 @@ export class FailOver {
 
   /**
    * Resolves to whether a server has the `run_id` of the new master, or to undefined if the server
-   * or the sentinels do not tell. Rejects if the connection to the server fails.
+   * or the sentinels keep it secret. Rejects if a connection fails, or the sentinels are too late.
    */
   async isNewMaster(server: Sender): Promise<boolean | undefined> {
     const expected = await (this.#runId ??= this.#askForRunId());
     const actual = expected === undefined ? undefined : await runIdOf(server);
     if (actual !== undefined) return actual === expected;
     this.#isRunIdSecret = true;
-    if (this.#addresses === undefined) warnOfSecretRunId();
+    warnOfSecretRunId();
     return undefined;
   }
 
   async #askForRunId(): Promise<string | undefined> {
-    for (let tries = 1; ; tries += 1) {
-      const runId = await this.#servers.runIdOf(this.newMaster);
-      if (runId !== undefined || tries === RUN_ID_TRIES) return runId;
+    for (;;) {
+      try {
+        return await this.#servers.runIdOf(this.newMaster);
+      } catch (error) {
+        if (this.isOver) {
+          this.#runId = undefined;
+          throw error;
+        }
+      }
       await new Promise((resolve) => unref(setTimeout(resolve, PAUSE_MS)));
     }
   }
@@ -213,7 +216,7 @@ export class FailOver {
       // A client that has reconnected meanwhile has sent the question again on its new connection.
       this.#proof = {id: client.connection()?.id, side: isNewMaster ? 'new' : 'old'};
     } catch {
-      // The connection has broken, so the next one is asked.
+      // The question is asked again, on the next connection if this one has broken.
     }
     this.#identifyAt = performance.now() + PAUSE_MS;
   }
