@@ -1,0 +1,153 @@
+// The calls that have not ended yet, and the one timer that makes them time out.
+//
+// A call that has timed out may mean a dead connection, which this class reports as a silence. It
+// never does so while the server still replies to older calls: that server is busy, and sending
+// everything again on a new connection would keep it busy for ever.
+
+import type {Clock} from '../../common/clock.js';
+import {EarliestTimer} from '../../common/earliest-timer.js';
+import {OrderedList, type Link} from '../../common/ordered-list.js';
+import {afterInput} from '../../common/runtime.js';
+import type {Delivery} from './delivery.js';
+
+/** A healthy server can hang this long, so a shorter silence is no reason for a new connection. */
+const MIN_SILENCE_MS = 250;
+
+/**
+ * Checking the timeouts visits every pending call, and a server that is down can have thousands.
+ * The pause between two checks therefore grows by one millisecond for this many calls.
+ */
+const CALLS_PER_MS = 250;
+
+export const closedError = (): Error => new Error('the locker is closed');
+
+/** Called again and again during a silence. `isOver` tells later whether that silence has ended. */
+type OnSilence = (key: string, isOver: () => boolean) => void;
+
+export class Deliveries {
+  readonly #clock: Clock;
+  readonly #onSilence: OnSilence;
+  readonly #timer: EarliestTimer;
+  /** Oldest first. */
+  readonly #pending = new OrderedList<Delivery>();
+  /** The pending calls that wait for a connection. */
+  #unsent: Delivery[] = [];
+  /** The first call that has timed out and still has no reply. */
+  #overdue: Delivery | undefined;
+  /** Undefined until `idle` is called. */
+  #onIdle: (() => void) | undefined;
+  #isClosing = false;
+
+  constructor(clock: Clock, onSilence: OnSilence) {
+    this.#clock = clock;
+    this.#onSilence = onSilence;
+    // Timers run before sockets are read, so after a busy turn a reply may be waiting unread.
+    this.#timer = new EarliestTimer(clock, () => afterInput(this.#checkTimeouts));
+  }
+
+  /** Whether no call is pending. */
+  get isIdle(): boolean {
+    return this.#pending.size === 0;
+  }
+
+  get isClosing(): boolean {
+    return this.#isClosing;
+  }
+
+  /** When the newest pending call was sent; -Infinity if there is none. */
+  get lastSentAt(): number {
+    return this.#pending.last?.sentAt ?? -Infinity;
+  }
+
+  /** Adds a new call, which times out at `dueAt` at the earliest. */
+  add(delivery: Delivery, dueAt: number): Link<Delivery> {
+    this.#timer.isAwaited = true;
+    this.#timer.fireBy(dueAt);
+    return this.#pending.add(delivery);
+  }
+
+  remove(link: Link<Delivery>): void {
+    this.#pending.remove(link);
+    if (!this.isIdle) return;
+    // The timer stays set for the next call, but must not keep the process alive.
+    this.#timer.isAwaited = false;
+    this.#onIdle?.();
+  }
+
+  /** Notes that a call is no sign of a dead connection, even if it has timed out. */
+  excuse(delivery: Delivery): void {
+    if (this.#overdue === delivery) this.#overdue = undefined;
+  }
+
+  /** Lets a call wait for `connected`. */
+  hold(delivery: Delivery): void {
+    this.#unsent.push(delivery);
+    this.#timer.fireBy(delivery.dueAt);
+  }
+
+  /** Sends the calls that have waited for a connection. */
+  connected(): void {
+    // A call that has only waited for the connection says nothing against that connection.
+    if (this.#overdue?.isUnsent === true) this.#overdue = undefined;
+    const unsent = this.#unsent;
+    this.#unsent = [];
+    for (const delivery of unsent) if (!delivery.hasEnded) delivery.transmit();
+  }
+
+  connectionReplaced(): void {
+    this.#overdue = undefined;
+    for (const delivery of this.#pending.items) delivery.connectionReplaced();
+  }
+
+  /** Begins to close: fails the calls that are unsent or delayed, and waits for the others. */
+  idle(): Promise<void> {
+    this.#isClosing = true;
+    for (const delivery of this.#pending.items) {
+      if (delivery.isDelayed) delivery.giveUp(closedError());
+    }
+    for (const delivery of this.#unsent) delivery.giveUp(closedError());
+    this.#unsent = [];
+
+    return new Promise((resolve) => {
+      this.#onIdle = resolve;
+      if (this.isIdle) resolve();
+    });
+  }
+
+  /** Fails all pending calls, and stops the timer. */
+  close(): void {
+    this.#timer.close();
+    for (const delivery of this.#pending.items) delivery.giveUp(closedError());
+  }
+
+  readonly #checkTimeouts = (): void => {
+    this.#timer.clear();
+    const now = this.#clock.now();
+    let next = Infinity;
+    for (const delivery of this.#pending.items) {
+      const {dueAt} = delivery;
+      next = Math.min(next, dueAt > now ? dueAt : this.#timeOut(delivery, now));
+    }
+    this.#unsent = this.#unsent.filter(({hasEnded}) => !hasEnded);
+
+    const overdue = this.#overdue;
+    if (overdue !== undefined && now - overdue.sentAt >= MIN_SILENCE_MS) {
+      const since = now - MIN_SILENCE_MS;
+      const isOver = (): boolean => this.#overdue !== overdue || overdue.isQueued(since);
+      // A busy server can still fail, and that must be noticed as soon as with any other server.
+      if (isOver()) next = Math.min(next, overdue.serverRepliedAt + MIN_SILENCE_MS);
+      else this.#onSilence(overdue.key, isOver);
+    }
+    if (next < Infinity) {
+      this.#timer.fireBy(Math.max(next, now + this.#pending.size / CALLS_PER_MS));
+    }
+  };
+
+  /** Returns when the call times out the next time. */
+  #timeOut(delivery: Delivery, now: number): number {
+    const dueAt = delivery.timeOut(now);
+    // A call that only waits for its turn must not hide a later one whose connection is dead.
+    if (this.#overdue?.isQueued(now - MIN_SILENCE_MS) !== false) this.#overdue = delivery;
+    return dueAt;
+  }
+}

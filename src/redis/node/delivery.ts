@@ -1,0 +1,385 @@
+// One call on its way to a server and back. It ends with a reply or a failure in bounded time,
+// whatever the client does.
+//
+//                connected            reply or error
+//   new ──▶ unsent ────────▶ in flight ──────────────────────────────────────▶ ended
+//             │                  │ no reply for `timeoutMs`                      ▲
+//             │                  ▼                                               │
+//             │               delayed ── reply, error, or `usefulMs` are over ───┤
+//             └─ the client cannot connect ──────────────────────────────────────┘
+//
+// A call is unsent while the client connects. It does not wait in the client's offline queue, so
+// that it is never sent after it has failed. A call that was sent cannot be taken back: if its reply
+// comes after its failure, that reply is still reported, so that the caller can undo the call.
+//
+// A call is sent again after `NOSCRIPT`, and is unsent again if its connection breaks or is
+// replaced. `repeatedBy` of the call says whether its caller does that instead.
+
+import {inBackground} from '../../common/background.js';
+import {isError} from '../../common/is-error.js';
+import type {Link} from '../../common/ordered-list.js';
+import type {NodeError} from '../../errors.js';
+import {ClientClosedError, type AdaptedClient} from '../clients/client.js';
+import type {Connection} from '../connection/connection.js';
+import {consequenceOf, isAnswer, isNoScript, isRefusal} from '../errors/explain.js';
+import {probe} from '../scripts.generated.js';
+import type {Deliveries} from './deliveries.js';
+import {areKeysMoving, mayMeetMovingKeys} from './moving-keys.js';
+import type {NodeHealth} from './node-health.js';
+import type {Node} from './node.js';
+import {OUTAGE_MS, type Outage} from './outage.js';
+import type {ReplyTimes} from './reply-times.js';
+import type {ScriptCall} from './script-call.js';
+import type {ScriptSender} from './script-sender.js';
+import type {Throttle} from './throttle.js';
+import type {Flight} from './window.js';
+
+export interface DeliveryParts {
+  readonly node: Node;
+  readonly health: NodeHealth;
+  readonly outage: Outage;
+  readonly throttle: Throttle;
+  readonly times: ReplyTimes;
+  readonly connection: Connection;
+  readonly sender: ScriptSender;
+  readonly deliveries: Deliveries;
+  /** Called with each error that concerns a caller. */
+  readonly onError: (error: NodeError) => void;
+  /** Called when the server has turned out to be a replica. */
+  readonly onReplica: () => void;
+  /** Sends the unsent calls, at once or as soon as there is a connection. */
+  readonly sendUnsent: () => void;
+}
+
+/** While the server replies to other calls, a call counts as delayed after this many timeouts. */
+const MAX_TIMEOUTS = 5;
+
+/** The error of ioredis with the option `commandTimeout`, and of `redis` with `rejectInFlight`. */
+const TIMED_OUT = /Command timed out/;
+
+export class Delivery {
+  readonly #parts: DeliveryParts;
+  /** The requests of the call that have not been given up. */
+  #call: ScriptCall;
+  /** How many keys the call had at the beginning. */
+  readonly #keys: number;
+  /** What the call takes of the server's window; undefined if the call has no attempts. */
+  readonly #flight: Flight | undefined;
+  /** When the server was given the call. `usefulMs` counts from then. */
+  #startedAt: number;
+  #sentAt: number;
+  /** What the call was sent with; undefined while it is unsent. */
+  #channel: AdaptedClient | undefined;
+  /** When the call was last reported as delayed; undefined if it never was. */
+  #delayedAt: number | undefined;
+  /** Whether the call was sent more than once. */
+  #isRepeated = false;
+  /** Whether the call has failed because its connection was replaced. */
+  #isSuperseded = false;
+  /** Whether the server has replied to the call that it does not know the script. */
+  #hasMissedScript = false;
+  /** The call's place among the server's deliveries; undefined once it has ended. */
+  #link: Link<Delivery> | undefined;
+
+  /** Makes the call known to the parts of its server. It is unsent until `transmit`. */
+  constructor(call: ScriptCall, parts: DeliveryParts) {
+    const now = parts.node.clock.now();
+    this.#parts = parts;
+    this.#call = call;
+    this.#keys = Number(call.args[0]);
+    this.#flight = parts.throttle.sent(this.#keys, call.attempts, now);
+    this.#startedAt = now;
+    this.#sentAt = now;
+    parts.outage.requested(call.firstKey, now);
+    this.#link = parts.deliveries.add(this, now + call.timeoutMs);
+  }
+
+  get key(): string {
+    return this.#call.firstKey;
+  }
+
+  /** When the call was last sent, or began to wait for a connection. Its silence counts from then. */
+  get sentAt(): number {
+    return this.#sentAt;
+  }
+
+  get isUnsent(): boolean {
+    return this.#channel === undefined;
+  }
+
+  get isDelayed(): boolean {
+    return this.#delayedAt !== undefined;
+  }
+
+  get hasEnded(): boolean {
+    return this.#link === undefined;
+  }
+
+  /** When the server last replied to any call. */
+  get serverRepliedAt(): number {
+    return this.#parts.times.repliedAt;
+  }
+
+  /** When the call times out. A delayed call does so again, at growing intervals. */
+  get dueAt(): number {
+    const {timeoutMs, usefulMs} = this.#call;
+    const [sentAt, delayedAt] = [this.#sentAt, this.#delayedAt];
+    const uselessAt = this.#startedAt + usefulMs;
+    if (delayedAt !== undefined) {
+      return Math.min(uselessAt, delayedAt + Math.min(delayedAt - sentAt, OUTAGE_MS));
+    }
+    return Math.min(
+      Math.max(sentAt, this.#parts.health.repliedAt) + timeoutMs,
+      sentAt + MAX_TIMEOUTS * timeoutMs,
+      usefulMs > timeoutMs ? uselessAt : Infinity,
+    );
+  }
+
+  /** Whether the call is only waiting for its turn, at a server that has replied after `since`. */
+  isQueued(since: number): boolean {
+    return this.#parts.times.isQueued(this.#sentAt, since, this.#call.timeoutMs);
+  }
+
+  /** Sends the call on the connection that is in use. */
+  transmit(): void {
+    this.#transmit(this.#call, {withText: false});
+  }
+
+  /** Lets a call of the previous connection be sent again, or fails it so that its caller can. */
+  connectionReplaced(): void {
+    if (this.isUnsent) return;
+    if (this.#call.repeatedBy === 'node') {
+      this.#awaitConnection();
+      return;
+    }
+    const {node, outage} = this.#parts;
+    this.#end();
+    this.#isSuperseded = true;
+    outage.unanswered();
+    const error = node.error(new Error('the connection does not reply any more'));
+    this.#call.failed(node, error, 'replaced');
+  }
+
+  /** Reports the call as delayed, or gives it up. Returns when it times out the next time. */
+  timeOut(now: number): number {
+    const {node, health, outage} = this.#parts;
+    health.timedOut();
+    const elapsedMs = now - this.#startedAt;
+    const {connectionFailure} = outage;
+    const cause = (): Error =>
+      health.connectionError ??
+      connectionFailure ??
+      new Error(`no reply within ${Math.round(elapsedMs)} ms`);
+
+    const {useful, expired} = this.#mayBeAnswered ? this.#call.split(elapsedMs) : {};
+    if (useful === undefined) {
+      this.giveUp(cause());
+      return Infinity;
+    }
+    this.#call = useful;
+    this.#delayedAt = now;
+    const {dueAt} = this;
+    expired?.failed(node, node.error(cause()), 'late');
+    useful.delayed(node);
+    if (!this.isQueued(now - useful.timeoutMs)) {
+      this.#repeatLostRequest();
+      inBackground(this.#giveUpIfMoving());
+    }
+    return dueAt;
+  }
+
+  giveUp(cause: Error): void {
+    const {node, outage} = this.#parts;
+    this.#abandon();
+    outage.unanswered();
+    const isSent = !this.isUnsent || this.#isRepeated;
+    // The cause can be a reply of the server to a later login, which is no reply to this call.
+    this.#call.failed(node, node.error(cause), isSent ? 'late' : 'unexecuted', isSent);
+  }
+
+  // Sending, and what comes back.
+
+  #transmit(call: ScriptCall, {withText}: {readonly withText: boolean}): void {
+    const {connection, sender} = this.#parts;
+    const channel = connection.client;
+    this.#channel = channel;
+    const epoch = channel.epoch?.();
+    const isByHash = !withText && call.script.sha1 !== '';
+
+    inBackground(
+      sender.send(channel, call, {isByHash}).then(
+        (reply) => this.#replied(call, reply, epoch !== channel.epoch?.()),
+        (error: unknown) => {
+          // The call has gone on over another connection, which decides.
+          if (this.#channel !== channel) return;
+          // The client may have sent the call twice, and this error is only about the second copy.
+          this.#isRepeated ||= epoch !== channel.epoch?.();
+          const remaining = isByHash && isNoScript(error) ? call.remaining() : undefined;
+          if (remaining !== undefined) this.#repeatUnknownScript(remaining);
+          else if (this.#mayGoOnAfter(error)) this.#goOnAfterBreak();
+          else this.#failed(call, error);
+        },
+      ),
+    );
+  }
+
+  /** `hasReconnected` says that the client may have sent the call again by itself. */
+  #replied(call: ScriptCall, reply: unknown, hasReconnected: boolean): void {
+    const {node, health, outage, throttle, times} = this.#parts;
+    const now = node.clock.now();
+    // The reply to a second copy would count from the first one, and look like an overload.
+    const isSecondReply = this.#isRepeated && this.hasEnded;
+    if (!isSecondReply) times.replied(this.#sentAt, now, this.#flight);
+    this.#end();
+    health.replied(now);
+    const refusal = refusalIn(reply);
+    if (refusal === undefined) outage.replied(call.script, now, now - this.#sentAt);
+    else this.#report(node.error(refusal, call.script));
+    if (this.#flight !== undefined) throttle.served(this.#flight);
+    call.replied(node, reply, hasReconnected || this.#isRepeated);
+  }
+
+  #failed(call: ScriptCall, cause: unknown): void {
+    const {node, health, times, connection, onReplica} = this.#parts;
+    const wasGivenUp = this.hasEnded;
+    const error = node.error(cause, call.script);
+    const hasClientTimedOut = TIMED_OUT.test(error.message);
+    if (hasClientTimedOut) this.#abandon();
+    else this.#end();
+    health.failed(error);
+    // A call that was given up can fail much later, only because we close its connection.
+    if (!wasGivenUp || isAnswer(error)) this.#report(error);
+
+    const isReply = error.replyCode !== undefined;
+    if (isReply) times.replied(this.#sentAt, node.clock.now(), this.#flight);
+    if (!isReply && this.#channel === connection.client) {
+      if (hasClientTimedOut) this.#clientTimedOut();
+      else connection.lost();
+    }
+    if (consequenceOf(error) === 'find-master') onReplica();
+    const failure = isRefusal(error) && !this.#isRepeated ? 'unexecuted' : 'lost';
+    call.failed(node, error, this.#isSuperseded ? 'superseded' : failure, this.#isRepeated);
+  }
+
+  /** Handles a timeout of the client itself, which leaves its connection open even if it is dead. */
+  #clientTimedOut(): void {
+    const {health, connection} = this.#parts;
+    const sentAt = this.#sentAt;
+    const hasReplied = (): boolean => health.repliedAt > sentAt;
+    if (!hasReplied()) health.timedOut();
+    inBackground(connection.replace('silent', hasReplied));
+  }
+
+  #report(error: NodeError): void {
+    this.#parts.outage.failed(error);
+    // A probe asks for what the server may well refuse, and no caller gets that refusal.
+    if (this.#call.script !== probe) this.#parts.onError(error);
+  }
+
+  // Sending again.
+
+  #repeatUnknownScript(call: ScriptCall): void {
+    const {node, outage, times, sender} = this.#parts;
+    const now = node.clock.now();
+    const withText = sender.claimText(call.script, {
+      missedAt: this.#sentAt,
+      isSecondMiss: this.#hasMissedScript,
+      now,
+    });
+    this.#hasMissedScript = true;
+
+    times.replied(this.#sentAt, now, this.#flight);
+    outage.replied(undefined, now, now - this.#sentAt);
+    // The time for a vote is that for one reply. Its caller watches the deadline of the whole call.
+    if (call.repeatedBy === 'caller') this.#startedAt = now;
+    this.#sentAt = now;
+    this.#delayedAt = undefined;
+    this.#transmit(call, {withText});
+  }
+
+  /**
+   * Whether the call has met a broken connection, and is sent again. That happens only once,
+   * because some proxies close the connection at a command that they do not support.
+   */
+  #mayGoOnAfter(error: unknown): boolean {
+    const {node, deliveries} = this.#parts;
+    const isFirstBreak = this.#call.repeatedBy === 'node' && !this.#isRepeated;
+    if (!isFirstBreak || this.hasEnded || deliveries.isClosing) return false;
+    const canReconnect = node.client.replace !== undefined && !(error instanceof ClientClosedError);
+    return canReconnect && !isAnswer(node.error(error));
+  }
+
+  #goOnAfterBreak(): void {
+    const {connection, sendUnsent} = this.#parts;
+    const wasInUse = this.#channel === connection.client;
+    this.#awaitConnection();
+    if (wasInUse) connection.lost();
+    sendUnsent();
+  }
+
+  /** Makes the call unsent again. If its first reply still comes, that reply counts. */
+  #awaitConnection(): void {
+    this.#channel = undefined;
+    this.#sentAt = this.#parts.node.clock.now();
+    this.#delayedAt = undefined;
+    this.#isRepeated = true;
+    this.#parts.deliveries.hold(this);
+  }
+
+  /**
+   * Sends a delayed call again if the client has no connection that we could replace, such as an
+   * HTTP client. Such a client can lose a single request while others succeed.
+   */
+  #repeatLostRequest(): void {
+    if (this.#parts.node.client.replace !== undefined || this.isUnsent) return;
+    const remaining = this.#call.remaining();
+    if (remaining === undefined || remaining.repeatedBy === 'nobody') return;
+    this.#isRepeated = true;
+    this.#transmit(remaining, {withText: false});
+  }
+
+  // Ending without a reply.
+
+  /** Whether it is worth waiting any longer for the reply. */
+  get #mayBeAnswered(): boolean {
+    const {health, deliveries} = this.#parts;
+    const cannotConnect = this.isUnsent && health.connectionError !== undefined;
+    return !deliveries.isClosing && !cannotConnect;
+  }
+
+  async #giveUpIfMoving(): Promise<void> {
+    const {node, connection, deliveries} = this.#parts;
+    if (this.isUnsent || !mayMeetMovingKeys(this.#call, node.client)) return;
+    const isMoving = await areKeysMoving(this.#call, {
+      server: {send: (command, args) => connection.client.send(command, args)},
+      hasEnded: () => this.hasEnded,
+      onServerReplied: () => deliveries.excuse(this),
+    });
+    if (!isMoving || this.hasEnded) return;
+    this.giveUp(new Error('TRYAGAIN the Cluster is moving some of the keys'));
+  }
+
+  /** Ends a call that has no reply. If it was sent, the server may still have to execute it. */
+  #abandon(): void {
+    const isAtServer = !this.isUnsent && !this.hasEnded;
+    if (isAtServer && this.#flight !== undefined) this.#parts.throttle.abandoned(this.#flight);
+    this.#end();
+  }
+
+  #end(): void {
+    const {outage, throttle, deliveries} = this.#parts;
+    const link = this.#link;
+    deliveries.excuse(this);
+    if (link === undefined) return;
+    this.#link = undefined;
+    deliveries.remove(link);
+    outage.ended();
+    throttle.ended(this.#keys, this.#flight);
+  }
+}
+
+/** Returns the first error inside the reply of a script, if the script has failed for all locks. */
+function refusalIn(reply: unknown): Error | undefined {
+  if (!Array.isArray(reply)) return undefined;
+  return reply.every((each) => isError(each)) ? reply[0] : undefined;
+}
