@@ -19,8 +19,8 @@ import {inBackground} from '../../common/background.js';
 import {isError} from '../../common/is-error.js';
 import type {Link} from '../../common/ordered-list.js';
 import type {NodeError} from '../../errors.js';
-import {ClientClosedError, type AdaptedClient} from '../clients/client.js';
-import type {Connection} from '../connection/connection.js';
+import {ClientClosedError} from '../clients/client.js';
+import type {Channel, Connection} from '../connection/connection.js';
 import {consequenceOf, isAnswer, isNoScript, isRefusal} from '../errors/explain.js';
 import {probe} from '../scripts.generated.js';
 import type {Deliveries} from './deliveries.js';
@@ -69,7 +69,7 @@ export class Delivery {
   #startedAt: number;
   #sentAt: number;
   /** What the call was sent with; undefined while it is unsent. */
-  #channel: AdaptedClient | undefined;
+  #channel: Channel | undefined;
   /** When the call was last reported as delayed; undefined if it never was. */
   #delayedAt: number | undefined;
   /** Whether the call was sent more than once. */
@@ -201,7 +201,7 @@ export class Delivery {
 
   #transmit(call: ScriptCall, {withText}: {readonly withText: boolean}): void {
     const {connection, sender} = this.#parts;
-    const channel = connection.client;
+    const channel = connection.channel;
     this.#channel = channel;
     const epoch = channel.epoch?.();
     const isByHash = !withText && call.script.sha1 !== '';
@@ -252,7 +252,7 @@ export class Delivery {
 
     const isReply = error.replyCode !== undefined;
     if (isReply) times.replied(this.#sentAt, node.clock.now(), this.#flight);
-    if (!isReply && this.#channel === connection.client) {
+    if (!isReply && this.#channel === connection.channel) {
       if (hasClientTimedOut) this.#clientTimedOut();
       else connection.lost();
     }
@@ -311,7 +311,7 @@ export class Delivery {
 
   #goOnAfterBreak(): void {
     const {connection, sendUnsent} = this.#parts;
-    const wasInUse = this.#channel === connection.client;
+    const wasInUse = this.#channel === connection.channel;
     this.#awaitConnection();
     if (wasInUse) connection.lost();
     sendUnsent();
@@ -351,7 +351,7 @@ export class Delivery {
     const {node, connection, deliveries} = this.#parts;
     if (this.isUnsent || !mayMeetMovingKeys(this.#call, node.client)) return;
     const isMoving = await areKeysMoving(this.#call, {
-      server: {send: (command, args) => connection.client.send(command, args)},
+      server: {send: (command, args) => connection.channel.send(command, args)},
       hasEnded: () => this.hasEnded,
       onServerReplied: () => deliveries.excuse(this),
     });

@@ -1,10 +1,11 @@
-import type {AdaptedClient, OnLogin} from '../clients/client.js';
+import type {OnLogin} from '../clients/client.js';
+import type {Channel} from '../connection/connection.js';
 import type {Script} from '../script.js';
 import type {ScriptCall} from './script-call.js';
 
 export interface ScriptSenderListeners {
   /** Called just before a call is sent. */
-  readonly onSend: (channel: AdaptedClient, key: string) => void;
+  readonly onSend: (channel: Channel, key: string) => void;
   readonly onLogin: OnLogin;
 }
 
@@ -28,7 +29,7 @@ export class ScriptSender {
 
   /** Never throws, even if the client does. */
   send(
-    channel: AdaptedClient,
+    channel: Channel,
     {script, args, firstKey, isReplicated}: ScriptCall,
     {isByHash}: {readonly isByHash: boolean},
   ): Promise<unknown> {
