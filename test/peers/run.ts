@@ -26,6 +26,7 @@ const TEST_FILES = [
   'clients/sentinel-access.test.js',
   'fail-over/application-client.test.js',
   'clients/replicas.test.js',
+  'clients/cluster-stand-ins.slow.js',
   'clients/key-prefix.test.js',
   'peers/projects.js',
 ].map((file) => `.cache/test/${file}`);

@@ -1,4 +1,4 @@
-// The calls that have not ended yet, and the one timer that makes them time out.
+// The calls to one server that have not ended yet, and the one timer that makes them time out.
 //
 // A call that has timed out may mean a dead connection, which this class reports as a silence. It
 // never does so while the server still replies to older calls: that server is busy, and sending
@@ -9,6 +9,7 @@ import {EarliestTimer} from '../../common/earliest-timer.js';
 import {OrderedList, type Link} from '../../common/ordered-list.js';
 import {afterInput} from '../../common/runtime.js';
 import type {Delivery} from './delivery.js';
+import type {ReplyTimes} from './reply-times.js';
 
 /** A healthy server can hang this long, so a shorter silence is no reason for a new connection. */
 const MIN_SILENCE_MS = 250;
@@ -26,6 +27,7 @@ type OnSilence = (key: string, isOver: () => boolean) => void;
 
 export class Deliveries {
   readonly #clock: Clock;
+  readonly #times: ReplyTimes;
   readonly #onSilence: OnSilence;
   readonly #timer: EarliestTimer;
   /** Oldest first. */
@@ -38,7 +40,8 @@ export class Deliveries {
   #onIdle: (() => void) | undefined;
   #isClosing = false;
 
-  constructor(clock: Clock, onSilence: OnSilence) {
+  constructor(clock: Clock, times: ReplyTimes, onSilence: OnSilence) {
+    this.#times = times;
     this.#clock = clock;
     this.#onSilence = onSilence;
     // Timers run before sockets are read, so after a busy turn a reply may be waiting unread.
@@ -135,7 +138,7 @@ export class Deliveries {
       const since = now - MIN_SILENCE_MS;
       const isOver = (): boolean => this.#overdue !== overdue || overdue.isQueued(since);
       // A busy server can still fail, and that must be noticed as soon as with any other server.
-      if (isOver()) next = Math.min(next, overdue.serverRepliedAt + MIN_SILENCE_MS);
+      if (isOver()) next = Math.min(next, this.#times.repliedAt + MIN_SILENCE_MS);
       else this.#onSilence(overdue.key, isOver);
     }
     if (next < Infinity) {

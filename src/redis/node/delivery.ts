@@ -115,11 +115,6 @@ export class Delivery {
     return this.#link === undefined;
   }
 
-  /** When the server last replied to any call. */
-  get serverRepliedAt(): number {
-    return this.#parts.times.repliedAt;
-  }
-
   /** When the call times out. A delayed call does so again, at growing intervals. */
   get dueAt(): number {
     const {timeoutMs, usefulMs} = this.#call;
@@ -129,7 +124,7 @@ export class Delivery {
       return Math.min(uselessAt, delayedAt + Math.min(delayedAt - sentAt, OUTAGE_MS));
     }
     return Math.min(
-      Math.max(sentAt, this.#parts.health.repliedAt) + timeoutMs,
+      Math.max(sentAt, this.#parts.times.executedAt) + timeoutMs,
       sentAt + MAX_TIMEOUTS * timeoutMs,
       usefulMs > timeoutMs ? uselessAt : Infinity,
     );
@@ -231,6 +226,7 @@ export class Delivery {
     const isSecondReply = this.#isRepeated && this.hasEnded;
     if (!isSecondReply) times.replied(this.#sentAt, now, this.#flight);
     this.#end();
+    times.executed(now);
     health.replied(now);
     const refusal = refusalIn(reply);
     if (refusal === undefined) outage.replied(call.script, now, now - this.#sentAt);
@@ -263,9 +259,9 @@ export class Delivery {
 
   /** Handles a timeout of the client itself, which leaves its connection open even if it is dead. */
   #clientTimedOut(): void {
-    const {health, connection} = this.#parts;
+    const {health, times, connection} = this.#parts;
     const sentAt = this.#sentAt;
-    const hasReplied = (): boolean => health.repliedAt > sentAt;
+    const hasReplied = (): boolean => times.executedAt > sentAt;
     if (!hasReplied()) health.timedOut();
     inBackground(connection.replace('silent', hasReplied));
   }

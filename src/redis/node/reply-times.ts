@@ -14,6 +14,7 @@ export interface Sample extends Demand {
 /** When one server has replied to which calls. Tells a busy server from a dead connection. */
 export class ReplyTimes {
   #repliedAt = -Infinity;
+  #executedAt = -Infinity;
   #answeredUpTo = -Infinity;
   #latestMs = 0;
   #fastestMs = Infinity;
@@ -22,6 +23,11 @@ export class ReplyTimes {
   /** When the server replied last, even with an error; -Infinity before its first reply. */
   get repliedAt(): number {
     return this.#repliedAt;
+  }
+
+  /** When the latest reply came that was no error. */
+  get executedAt(): number {
+    return this.#executedAt;
   }
 
   /** When the newest call was sent that has a reply. */
@@ -51,6 +57,11 @@ export class ReplyTimes {
     this.#latestMs = tookMs;
     this.#fastestMs = Math.min(this.#fastestMs, tookMs);
     if (demand !== undefined) this.#latestSample = {load: demand.load, work: demand.work, tookMs};
+  }
+
+  /** Notes a reply that is no error, also to the second copy of a call. */
+  executed(now: number): void {
+    this.#executedAt = now;
   }
 
   /**

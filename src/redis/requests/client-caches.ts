@@ -31,7 +31,7 @@ export class ClientCaches {
    */
   catchUp(lockKey: string, hasGranted: (node: number) => boolean): Promise<unknown> | undefined {
     const updates = this.#cached
-      .filter(({node, given}) => node.channel !== given && hasGranted(node.index))
+      .filter(({node, given}) => !node.sendsOnlyWith(given) && hasGranted(node.index))
       .map(async ({given}) => given.updateCache?.(lockKey));
     return updates.length === 0 ? undefined : Promise.all(updates);
   }

@@ -259,7 +259,7 @@ const isNoPool = ({isPool}: Form): boolean => !isPool;
 
 const COLUMNS: readonly Column[] = [
   {
-    // On a Cluster, the stand-in is a second Cluster client.
+    // On a Cluster, the stand-in is a connection to one master.
     title: 'the stand-in for a silent client',
     isOpenedFor: () => true,
     run: afterSilence,

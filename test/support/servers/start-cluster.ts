@@ -4,15 +4,17 @@ import type {RedisServer} from './redis-server.js';
 import {startRedisNodes} from './start-redis-nodes.js';
 
 const slots = 16_384;
-const masters = 3;
 
 export type RedisCluster = AsyncDisposable & {
   readonly nodes: readonly RedisServer[];
   stop(): Promise<void>;
 };
 
-/** Starts a Cluster of three masters, and resolves when all of them accept keys. */
-export async function startCluster(args: readonly string[] = []): Promise<RedisCluster> {
+/** Starts a Cluster of masters, and resolves when all of them accept keys. */
+export async function startCluster(
+  args: readonly string[] = [],
+  masters = 3,
+): Promise<RedisCluster> {
   const nodes = await startRedisNodes(masters, {
     args: ['--cluster-enabled', 'yes', '--cluster-node-timeout', '1000', ...args],
   });
@@ -31,15 +33,15 @@ export async function startCluster(args: readonly string[] = []): Promise<RedisC
 async function join(nodes: readonly RedisServer[]): Promise<void> {
   const clients = nodes.map((node) => new Redis(node.url));
   try {
-    await Promise.all(clients.map(addSlots));
+    await Promise.all(clients.map((client, index) => addSlots(client, index, nodes.length)));
     await Promise.all(clients.map((client) => meet(client, nodes)));
-    await Promise.all(clients.map((client) => until(() => isReady(client))));
+    await Promise.all(clients.map((client) => until(() => isReady(client, nodes.length), 30_000)));
   } finally {
     for (const client of clients) client.disconnect();
   }
 }
 
-async function addSlots(client: Redis, index: number): Promise<void> {
+async function addSlots(client: Redis, index: number, masters: number): Promise<void> {
   const first = Math.floor((slots * index) / masters);
   const end = Math.floor((slots * (index + 1)) / masters);
   await client.call('CLUSTER', 'SET-CONFIG-EPOCH', index + 1);
@@ -51,7 +53,7 @@ async function meet(client: Redis, nodes: readonly RedisServer[]): Promise<void>
   for (const {host, port} of nodes) await client.call('CLUSTER', 'MEET', host, port);
 }
 
-async function isReady(client: Redis): Promise<boolean> {
+async function isReady(client: Redis, masters: number): Promise<boolean> {
   const info = String(await client.call('CLUSTER', 'INFO'));
-  return info.includes('cluster_state:ok') && info.includes(`cluster_known_nodes:${masters}`);
+  return info.includes('cluster_state:ok') && info.includes(`cluster_known_nodes:${masters}\r`);
 }

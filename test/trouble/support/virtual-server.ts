@@ -182,7 +182,8 @@ export class VirtualServer {
     if (refusal !== undefined && isRefused(command, refusal)) {
       return Promise.reject(new Error(refusal.message));
     }
-    if (command === 'INFO' && args[0] === 'replication') {
+    // On a Cluster, the role is asked for in a script.
+    if (args.at(-1) === 'replication') {
       return Promise.resolve(`role:${refusal === REPLICA ? 'slave' : 'master'}\r\n`);
     }
     if (command.startsWith('EVAL')) return this.#runScript(command, args, refusal);

@@ -1,4 +1,4 @@
-import type {OnLoginStep, Replacement} from '../client.js';
+import type {Replacement} from '../client.js';
 import {disconnect, isIoredisCluster, type IoredisCluster, type IoredisRedis} from './client.js';
 import {watchLogin, watchServerLogins} from './login.js';
 import {mastersOf} from './masters.js';
@@ -6,15 +6,15 @@ import {CONNECT_ONCE} from './own-connection.js';
 import {sendFunctionOf} from './send.js';
 
 /** Opens a duplicate of the application's Cluster client, which can take that client's place. */
-export function openClusterReplacement(
+export function openOwnCluster(
   client: IoredisCluster,
   omitsKeyPrefix: boolean,
-  onProgress: OnLoginStep,
-): Replacement | undefined {
+  onProgress: () => void,
+): Replacement {
   // The timer that refreshes the hash slots would keep the process alive.
   const own = client.duplicate([], {...CONNECT_ONCE, slotsRefreshInterval: 0});
   own.on('error', () => {});
-  if (!isIoredisCluster(own)) return undefined;
+  if (!isIoredisCluster(own)) throw new TypeError('`duplicate()` has returned no Cluster client');
 
   // An idle connection of ours must not keep the process alive.
   own.on('+node', (added: unknown) => {

@@ -1,0 +1,205 @@
+// One server of a node: a master of a Cluster, and otherwise the only one. It has its own calls,
+// connection, outage and throttle, so that its trouble does not affect the other masters.
+//
+// This class joins those parts. It holds new calls back while there is no connection, and asks for
+// another connection if the calls meet a silence or a replica.
+
+import {inBackground} from '../../common/background.js';
+import type {NodeError} from '../../errors.js';
+import type {OnLogin} from '../clients/client.js';
+import {Connection, type Channel} from '../connection/connection.js';
+import {consequenceOf, explain} from '../errors/explain.js';
+import {closedError, Deliveries} from './deliveries.js';
+import {Delivery, type DeliveryParts} from './delivery.js';
+import type {NodeHealth} from './node-health.js';
+import type {Node} from './node.js';
+import {Outage} from './outage.js';
+import {ReplyTimes} from './reply-times.js';
+import type {ScriptCall} from './script-call.js';
+import {ScriptSender} from './script-sender.js';
+import {Throttle, type ThrottledNode} from './throttle.js';
+
+export interface ServerOptions {
+  readonly node: Node;
+  readonly health: NodeHealth;
+  readonly throttled: ThrottledNode;
+  /** Called with each error that concerns a caller. */
+  readonly onError: (error: NodeError) => void;
+  /** Called just before a call is sent. */
+  readonly onSend: (channel: Channel, key: string) => void;
+  /** Called about once a second while the connection in use is silent. */
+  readonly onSilence: () => void;
+  /** Called when a new connection has worked beside a silent one, and has taken its place. */
+  readonly onDeadConnection: () => void;
+}
+
+export class Server {
+  readonly outage: Outage;
+  readonly throttle: Throttle;
+  readonly #options: ServerOptions;
+  readonly #times = new ReplyTimes();
+  readonly #connection: Connection;
+  readonly #deliveries: Deliveries;
+  readonly #deliveryParts: DeliveryParts;
+  #latestKey = '';
+  /** Stops waiting for a connection; undefined unless one is being made. */
+  #stopConnecting: (() => void) | undefined;
+
+  constructor(options: ServerOptions) {
+    const {node, health, throttled, onError, onSend, onSilence, onDeadConnection} = options;
+    this.#options = options;
+    this.outage = new Outage(node.outages, node.clock);
+    this.throttle = new Throttle(throttled, this.#times, node.clock);
+    this.#connection = new Connection(node.client, {
+      latestKey: () => this.#latestKey,
+      onReplaced: () => this.#replaced(),
+      onSilence,
+      onDeadConnection,
+      onProgress: () => this.#loginAnswered(),
+      onLogin: this.#ownLogin,
+    });
+    this.#deliveries = new Deliveries(node.clock, this.#times, (key, isOver) =>
+      inBackground(this.#connection.replace('silent', isOver, key)),
+    );
+    this.#deliveryParts = {
+      node,
+      health,
+      outage: this.outage,
+      throttle: this.throttle,
+      times: this.#times,
+      connection: this.#connection,
+      sender: new ScriptSender({onSend, onLogin: this.#ownLogin}),
+      deliveries: this.#deliveries,
+      onError,
+      onReplica: () => this.#leaveReplica(),
+      sendUnsent: () => this.#sendUnsent(),
+    };
+  }
+
+  /** The first key of the latest call. On a Cluster, a key is the only way to name this server. */
+  get latestKey(): string {
+    return this.#latestKey;
+  }
+
+  /** What requests are sent with at present. */
+  get channel(): Channel {
+    return this.#connection.channel;
+  }
+
+  /** Whether requests avoid the application's client. */
+  get isAside(): boolean {
+    return this.#connection.isAside;
+  }
+
+  /** Whether no call is pending. */
+  get isIdle(): boolean {
+    return this.#deliveries.isIdle;
+  }
+
+  get isConnecting(): boolean {
+    return this.#stopConnecting !== undefined;
+  }
+
+  /** When the newest pending call was sent; -Infinity if there is none. */
+  get lastSentAt(): number {
+    return this.#deliveries.lastSentAt;
+  }
+
+  /** Whether nothing is under way or open, and the server has not replied since a time. */
+  isUnusedSince(time: number): boolean {
+    const isIdle = this.outage.isIdle && this.throttle.isIdle && this.#connection.isIdle;
+    return isIdle && !this.isConnecting && this.#times.repliedAt < time;
+  }
+
+  /** Sends a call at once. To let an attempt wait for its turn, ask the throttle first. */
+  send(call: ScriptCall): void {
+    this.#latestKey = call.firstKey;
+    const delivery = new Delivery(call, this.#deliveryParts);
+    if (this.connect()) this.#deliveries.hold(delivery);
+    else delivery.transmit();
+  }
+
+  /** Makes a connection unless there is one. Returns whether it is still being made. */
+  connect(): boolean {
+    this.#stopConnecting ??= this.#connection.connecting(this.#connected, this.#connectionFailed);
+    return this.isConnecting;
+  }
+
+  /** Handles an error inside the reply of a script, which the client does not see as an error. */
+  failedInside(cause: Error): void {
+    if (this.channel.handleError?.(cause) === true) return;
+    if (consequenceOf(explain(cause) ?? cause) === 'find-master') this.#leaveReplica();
+  }
+
+  /** Leaves a former master. `onLeft` may send requests that have to precede the resent calls. */
+  moved(onLeft: () => void): void {
+    this.#connection.reset();
+    onLeft();
+    this.#replaced();
+  }
+
+  /** Begins to close: fails the calls that are unsent or delayed, and waits for the others. */
+  idle(): Promise<void> {
+    this.#refuseWaitingCalls();
+    return this.#deliveries.idle();
+  }
+
+  /** Fails all pending calls, and closes the timers and the connections of our own. */
+  close(): void {
+    this.#refuseWaitingCalls();
+    this.throttle.close();
+    this.#stopConnecting?.();
+    this.#connection.close();
+    this.#deliveries.close();
+  }
+
+  #refuseWaitingCalls(): void {
+    this.outage.close();
+    this.throttle.refuseAll(() => this.#options.node.error(closedError()));
+  }
+
+  readonly #connectionFailed = (error: Error): void => {
+    const {health, onError} = this.#options;
+    health.connectionFailed(error);
+    onError(health.downError);
+  };
+
+  readonly #ownLogin: OnLogin = () => {
+    const login = Symbol('login');
+    return () => {
+      if (this.outage.admitOwnLogin(login)) this.#loginAnswered();
+    };
+  };
+
+  /** Notes that the server has answered a step of a login, so that it is slow at worst. */
+  #loginAnswered(): void {
+    const {node, health} = this.#options;
+    if (!health.isLoginRefused) health.connected();
+    this.outage.answered(node.clock.now());
+  }
+
+  readonly #connected = (): void => {
+    this.#stopWaitingForConnection();
+    this.#options.health.connected();
+    this.#deliveries.connected();
+  };
+
+  #stopWaitingForConnection(): void {
+    this.#stopConnecting?.();
+    this.#stopConnecting = undefined;
+  }
+
+  #sendUnsent(): void {
+    if (!this.connect()) this.#connected();
+  }
+
+  #replaced(): void {
+    this.#deliveries.connectionReplaced();
+    this.#stopWaitingForConnection();
+    this.#sendUnsent();
+  }
+
+  #leaveReplica(): void {
+    inBackground(this.#connection.replace('replica', () => false));
+  }
+}

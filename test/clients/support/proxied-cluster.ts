@@ -1,0 +1,67 @@
+import {Locker} from 'holdfast';
+
+import type {Proxy} from '../../support/servers/proxy.js';
+import {startCluster} from '../../support/servers/start-cluster.js';
+import {slotOf} from '../../support/slot-of.js';
+import type {Library} from './clients.js';
+import {atLeastOne, type Place} from './place.js';
+import {ProxiedPlace} from './proxied-place.js';
+
+const SLOTS = 16_384;
+
+/** Returns a hash tag for each of so many masters, in the order of the masters. */
+export function tagsOf(masters: number): readonly string[] {
+  const tags = Array.from({length: 50 * masters}, (_, index) => `{${index}}`);
+  return Array.from({length: masters}, (_, master) => {
+    const middle = (SLOTS * (master + 0.5)) / masters;
+    return tags.find((tag) => Math.abs(slotOf(tag) - middle) < SLOTS / masters / 2 - 1) ?? '';
+  });
+}
+
+/** A hash tag for each of three masters. */
+export const TAGS = tagsOf(3) as readonly [string, string, string];
+
+/** A Cluster that never replaces a master, with a proxy in front of each master. */
+export class ProxiedCluster implements AsyncDisposable {
+  readonly #proxied: ProxiedPlace;
+  readonly #closers: (() => unknown)[] = [];
+
+  static async start(masters = 3): Promise<ProxiedCluster> {
+    const {nodes, stop} = await startCluster(['--cluster-node-timeout', '600000'], masters);
+    const direct: Place = {topology: 'Cluster', addresses: atLeastOne(nodes), masters: nodes, stop};
+    return new ProxiedCluster(await ProxiedPlace.start(async () => direct));
+  }
+
+  private constructor(proxied: ProxiedPlace) {
+    this.#proxied = proxied;
+  }
+
+  get proxies(): readonly Proxy[] {
+    return this.#proxied.proxies;
+  }
+
+  /** The way to the masters through the proxies. */
+  get place(): Place {
+    return this.#proxied.place;
+  }
+
+  /** The way to the masters past the proxies. */
+  get direct(): Place {
+    return this.#proxied.direct;
+  }
+
+  /** Returns a locker that has used each master. It is closed together with the Cluster. */
+  async usedLocker(library: Library): Promise<Locker> {
+    const {client, close} = await library.open(this.place);
+    const locker = new Locker(client);
+    this.#closers.push(() => locker.close({waitMs: 0}), close);
+    await Promise.all(tagsOf(this.proxies.length).map((tag) => locker.using(tag, () => {})));
+    return locker;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const proxy of this.proxies) proxy.release();
+    for (const close of this.#closers) await close();
+    await this.#proxied.stop();
+  }
+}
