@@ -3,12 +3,15 @@ import {expect} from 'chai';
 import {Redis} from 'ioredis';
 
 import {at} from '../support/nodes.js';
+import {rejectionOf} from '../support/rejection.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startCluster} from '../support/servers/start-cluster.js';
 import {slotOf} from '../support/slot-of.js';
+import {until} from '../support/until.js';
 import {connecting} from './support/clients.js';
 import {closing} from './support/closing.js';
 import {atLeastOne} from './support/place.js';
+import {ProxiedCluster, TAGS} from './support/proxied-cluster.js';
 
 /** Keys of the first of three masters, in different hash slots. */
 const keys = Array.from({length: 100}, (_, index) => `key:${index}`).filter(
@@ -44,5 +47,38 @@ describe('the connection that stands in for a Cluster client at one master', () 
       expect(await own?.send('GET', [key]), library.name).to.equal('moved');
     }
     for (const admin of admins) admin.disconnect();
+  });
+
+  it('leaves no rejection unhandled if it is closed while it follows `ASK`', async () => {
+    await using cluster = await ProxiedCluster.start();
+    const admins = cluster.direct.masters.map((master) => new Redis(master.port, master.host));
+    const [from, to] = [at(admins, 0), at(admins, 1)];
+    const [key] = TAGS;
+    await to.cluster('SETSLOT', slotOf(key), 'IMPORTING', await from.cluster('MYID'));
+    await from.cluster('SETSLOT', slotOf(key), 'MIGRATING', await to.cluster('MYID'));
+    const target = at(cluster.proxies, 1);
+
+    for (const library of connecting) {
+      const {client, close} = await library.open(cluster.place);
+      await clientOf(client).send('GET', [key]);
+      const own = clientOf(client).replace?.('silent', key, () => {}) ?? expect.fail();
+      await own.ready;
+      await own.send('GET', [key]);
+      const askings = async (): Promise<string | undefined> =>
+        /cmdstat_asking:calls=(\d+)/.exec(await to.info('commandstats'))?.[1];
+      const before = await askings();
+
+      target.hold('toClient');
+      const failure = rejectionOf(own.send('GET', [key]));
+      await until(async () => (await askings()) !== before);
+      own.close();
+      target.cut();
+      target.release();
+
+      expect(await failure, library.name).to.be.an.instanceOf(Error);
+      await close();
+    }
+    for (const admin of admins) admin.disconnect();
+    // The set-up of all tests fails this one if a rejection was not handled.
   });
 });

@@ -1,4 +1,5 @@
 import type {Replacement} from '../client.js';
+import {handleFailuresOfAsking} from './asking.js';
 import {disconnect, isIoredisCluster, type IoredisCluster, type IoredisRedis} from './client.js';
 import {watchLogin, watchServerLogins} from './login.js';
 import {mastersOf} from './masters.js';
@@ -21,6 +22,7 @@ export function openOwnCluster(
     const server: IoredisRedis = Object(added);
     server.on?.('connect', () => server.stream?.unref?.());
   });
+  handleFailuresOfAsking(own);
   watchServerLogins(own, onProgress);
   const stopWatching = watchLogin(own, onProgress);
   return {
