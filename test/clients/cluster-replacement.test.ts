@@ -10,7 +10,7 @@ import {slotOf} from '../support/slot-of.js';
 import {until} from '../support/until.js';
 import {connecting} from './support/clients.js';
 import {closing} from './support/closing.js';
-import {atLeastOne} from './support/place.js';
+import {placeOf} from './support/place.js';
 import {ProxiedCluster, TAGS} from './support/proxied-cluster.js';
 
 /** Keys of the first of three masters, in different hash slots. */
@@ -23,12 +23,10 @@ describe('the connection that stands in for a Cluster client at one master', () 
 
   it('follows a key to another master, while its slot moves and afterwards', async () => {
     await using cluster = await startCluster();
-    const {nodes: masters} = cluster;
-    const stop = (): Promise<void> => cluster.stop();
-    const admins = masters.map(({url}) => new Redis(url));
+    const admins = cluster.nodes.map(({url}) => new Redis(url));
     const [from, to] = [at(admins, 0), at(admins, 1)];
     const [fromId, toId] = await Promise.all([from.cluster('MYID'), to.cluster('MYID')]);
-    const place = {topology: 'Cluster', addresses: atLeastOne(masters), masters, stop} as const;
+    const place = placeOf(cluster);
 
     for (const [index, library] of connecting.entries()) {
       const key = at(keys, index);

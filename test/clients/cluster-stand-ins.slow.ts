@@ -70,7 +70,8 @@ describe('a locker on a Cluster', function () {
 
       await group.master.pause();
       await group.promote(heir, true);
-      const outcome = await locker.using('job', () => 'locked').finally(() => group.master.kill());
+      const outcome = await locker.using('job', () => 'locked').catch(String);
+      await group.master.kill();
 
       expect(outcome).to.equal('locked');
     });

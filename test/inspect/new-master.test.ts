@@ -3,7 +3,7 @@ import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 
 import {connecting} from '../clients/support/clients.js';
-import {atLeastOne} from '../clients/support/place.js';
+import {placeOf} from '../clients/support/place.js';
 import {at} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startCluster} from '../support/servers/start-cluster.js';
@@ -21,12 +21,11 @@ describe('list, on a Cluster', () => {
   before(ownServersOnly);
 
   it('opens no connection while the masters stay, and finds a master that has joined', async () => {
-    const {nodes: masters, stop} = await startCluster([], 1);
+    await using cluster = await startCluster([], 1);
     await using added = await startRedis({args: ['--cluster-enabled', 'yes']});
-    await using _ = {[Symbol.asyncDispose]: stop};
-    const [first, second] = [new Redis(at(masters, 0).url), new Redis(added.url)];
-    const place = {topology: 'Cluster', addresses: atLeastOne(masters), masters, stop} as const;
-    const clients = await Promise.all(connecting.map((library) => library.open(place)));
+    const master = at(cluster.nodes, 0);
+    const [first, second] = [new Redis(master.url), new Redis(added.url)];
+    const clients = await Promise.all(connecting.map((library) => library.open(placeOf(cluster))));
     const lockers = clients.map(({client}) => new Locker(client));
     const listAll = (): Promise<unknown> => Promise.all(lockers.map((each) => namesOf(each)));
     const connections = async (): Promise<string | undefined> =>
@@ -39,19 +38,18 @@ describe('list, on a Cluster', () => {
     const after = await connections();
 
     const id = await second.cluster('MYID');
-    await second.cluster('MEET', at(masters, 0).host, at(masters, 0).port);
-    await until(async () => String(await second.cluster('INFO')).includes('state:ok'));
+    await second.cluster('MEET', master.host, master.port);
+    await until(async () => (await second.cluster('INFO')).includes('state:ok'));
     for (const server of [second, first]) {
       await until(
         async () => (await server.cluster('SETSLOT', slotOf('{new}'), 'NODE', id)) === 'OK',
       );
     }
     await second.set('lock:{new}', 'holder');
-    const lists = await listAll().finally(async () => {
-      for (const locker of lockers) await locker.close();
-      for (const {close} of clients) await close();
-      for (const admin of [first, second]) admin.disconnect();
-    });
+    const lists = await listAll().catch(String);
+    for (const locker of lockers) await locker.close();
+    for (const {close} of clients) await close();
+    for (const admin of [first, second]) admin.disconnect();
 
     expect(after).to.equal(before);
     expect(lists).to.deep.equal(lockers.map(() => ['{new}', '{old}']));

@@ -1,4 +1,4 @@
-import {startCluster} from '../../support/servers/start-cluster.js';
+import {startCluster, type RedisCluster} from '../../support/servers/start-cluster.js';
 import {startRedis} from '../../support/servers/start-redis.js';
 import {startSentinel} from '../../support/servers/start-sentinel.js';
 
@@ -17,6 +17,13 @@ export type Place = {
   readonly natMap?: Readonly<Record<string, Address>>;
   stop(): Promise<unknown>;
 };
+
+export const placeOf = (cluster: RedisCluster): Place => ({
+  topology: 'Cluster',
+  addresses: atLeastOne(cluster.nodes),
+  masters: cluster.nodes,
+  stop: () => cluster.stop(),
+});
 
 export const SENTINEL_NAME = 'primary';
 

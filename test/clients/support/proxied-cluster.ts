@@ -4,7 +4,7 @@ import type {Proxy} from '../../support/servers/proxy.js';
 import {startCluster} from '../../support/servers/start-cluster.js';
 import {slotOf} from '../../support/slot-of.js';
 import type {Library} from './clients.js';
-import {atLeastOne, type Place} from './place.js';
+import {placeOf, type Place} from './place.js';
 import {ProxiedPlace} from './proxied-place.js';
 
 const SLOTS = 16_384;
@@ -27,8 +27,8 @@ export class ProxiedCluster implements AsyncDisposable {
   readonly #closers: (() => unknown)[] = [];
 
   static async start(masters = 3): Promise<ProxiedCluster> {
-    const {nodes, stop} = await startCluster(['--cluster-node-timeout', '600000'], masters);
-    const direct: Place = {topology: 'Cluster', addresses: atLeastOne(nodes), masters: nodes, stop};
+    const cluster = await startCluster(['--cluster-node-timeout', '600000'], masters);
+    const direct = placeOf(cluster);
     return new ProxiedCluster(await ProxiedPlace.start(async () => direct));
   }
 
