@@ -97,7 +97,9 @@ describe('a locker on a Cluster', function () {
         at(cluster.proxies, 2).forget();
         await using locker = new Locker(client);
 
-        expect(await locker.using(THIRD, () => 'locked')).to.equal('locked');
+        expect(
+          await locker.using(THIRD, {ifUnavailable: () => 'fallback'}, () => 'locked'),
+        ).to.equal('locked');
       },
     );
   }

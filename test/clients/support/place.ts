@@ -53,12 +53,7 @@ export const places: readonly {
   },
   {
     topology: 'Cluster',
-    start: async () => {
-      const cluster = await startCluster();
-      const {nodes} = cluster;
-      const stop = (): Promise<void> => cluster.stop();
-      return {topology: 'Cluster', addresses: atLeastOne(nodes), masters: nodes, stop};
-    },
+    start: async () => placeOf(await startCluster()),
   },
 ];
 
