@@ -47,6 +47,26 @@ describe('the connection that stands in for a Cluster client at one master', () 
     for (const admin of admins) admin.disconnect();
   });
 
+  it('stays open if the other masters cannot be reached, and tries them again later', async () => {
+    await using cluster = await ProxiedCluster.start();
+    const [near, far] = TAGS;
+
+    for (const library of connecting) {
+      const {client, close} = await library.open(cluster.place);
+      await Promise.all(TAGS.map((tag) => clientOf(client).send('GET', [tag])));
+      const own = clientOf(client).replace?.('silent', near, () => {}) ?? expect.fail();
+      using _ = closing(() => [own.close(), close()]);
+      await own.ready;
+
+      for (const proxy of cluster.proxies) proxy.refuse();
+      await rejectionOf(own.send('GET', [far]));
+      expect(own.isOpen, library.name).to.equal(true);
+
+      await Promise.all(cluster.proxies.map((proxy) => proxy.accept()));
+      expect(await own.send('GET', [far]), library.name).to.equal(null);
+    }
+  });
+
   it('leaves no rejection unhandled if it is closed while it follows `ASK`', async () => {
     await using cluster = await ProxiedCluster.start();
     const admins = cluster.direct.masters.map((master) => new Redis(master.port, master.host));

@@ -52,10 +52,14 @@ export function openClusterReplacement(
   };
   const connectToCluster = async (): Promise<Replacement> => {
     if (isClosed) throw new Error('the connection was closed');
+    if (cluster?.isOpen === false) {
+      cluster.close();
+      cluster = undefined;
+    }
     // Any server answers its login, which says nothing about a master that was tried in vain.
-    cluster ??= openCluster(master === undefined ? onProgress : () => {});
-    await cluster.ready;
-    return cluster;
+    const own = (cluster ??= openCluster(master === undefined ? onProgress : () => {}));
+    await own.ready;
+    return own;
   };
 
   // A master that cannot be reached may have a successor which the client does not know yet.
@@ -78,8 +82,9 @@ export function openClusterReplacement(
 
   return {
     ready: master === undefined ? connectToCluster() : connectDirectly(master).catch(findSuccessor),
+    // Trouble with the other masters must not end the requests to this one.
     get isOpen() {
-      return direct?.isOpen !== false && cluster?.isOpen !== false;
+      return (direct ?? cluster)?.isOpen !== false;
     },
     // If a Cluster client of our own is intact, a new one would not reach the master either.
     outlastsFailures: true,
