@@ -67,6 +67,26 @@ describe('the connection that stands in for a Cluster client at one master', () 
     }
   });
 
+  it('fails a command whose key leads to a dead master, so that a successor can be found', async () => {
+    await using cluster = await ProxiedCluster.start();
+    const [near, , far] = TAGS;
+
+    // ioredis keeps the command, and looks for the successor by itself.
+    for (const library of connecting.filter(({name}) => name.startsWith('redis'))) {
+      const {client, close} = await library.open(cluster.place);
+      await Promise.all(TAGS.map((tag) => clientOf(client).send('GET', [tag])));
+      const own = clientOf(client).replace?.('silent', near, () => {}) ?? expect.fail();
+      using _ = closing(() => [own.close(), close()]);
+      await own.ready;
+
+      at(cluster.proxies, 2).refuse();
+      const failure = await rejectionOf(own.send('GET', [far]));
+      await at(cluster.proxies, 2).accept();
+
+      expect(failure, library.name).to.be.an.instanceOf(Error);
+    }
+  });
+
   it('leaves no rejection unhandled if it is closed while it follows `ASK`', async () => {
     await using cluster = await ProxiedCluster.start();
     const admins = cluster.direct.masters.map((master) => new Redis(master.port, master.host));

@@ -17,6 +17,12 @@ import {ProxiedCluster, TAGS} from './support/proxied-cluster.js';
 
 const [FIRST, , THIRD] = TAGS;
 
+async function namesOf(locker: Locker): Promise<string[]> {
+  const names = [];
+  for await (const {resource} of locker.list()) names.push(resource);
+  return names;
+}
+
 describe('a locker on a Cluster', function () {
   this.timeout(180_000);
   before(ownServersOnly);
@@ -53,10 +59,21 @@ describe('a locker on a Cluster', function () {
         // A connection of our own is closed after ten seconds without a request.
         await pass(11_000);
 
-        const names = [];
-        for await (const {resource} of locker.list()) names.push(resource);
+        expect(await namesOf(locker)).to.deep.equal([THIRD]);
+      },
+    );
 
-        expect(names).to.deep.equal([THIRD]);
+    together(
+      `lists its locks again after further connections have died, with ${library.name}`,
+      async () => {
+        await using cluster = await ProxiedCluster.start();
+        const locker = await cluster.usedLocker(library);
+        at(cluster.proxies, 2).forget();
+        await locker.using(THIRD, {holdAtLeastMs: 60_000}, () => {});
+        const first = await namesOf(locker);
+        at(cluster.proxies, 0).forget();
+
+        expect([first, await namesOf(locker)]).to.deep.equal([[THIRD], [THIRD]]);
       },
     );
 

@@ -125,6 +125,12 @@ export class Server {
     return this.isConnecting;
   }
 
+  /** Returns the channel, after opening our own connection again if a quiet time has closed it. */
+  openChannel(): Channel {
+    if (this.isAside) this.connect();
+    return this.channel;
+  }
+
   /** Handles an error inside the reply of a script, which the client does not see as an error. */
   failedInside(cause: Error): void {
     if (this.channel.handleError?.(cause) === true) return;

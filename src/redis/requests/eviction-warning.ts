@@ -51,7 +51,7 @@ export class EvictionWarning {
   async #ask(node: Node): Promise<void> {
     // The script does not touch its key, but a proxy needs a key to choose a server.
     const key = `${this.#options.keyPrefix}eviction`;
-    const info = String(await node.channelFor(key).send('EVAL', [MEMORY_INFO, '1', key]));
+    const info = String(await node.sendCommand(key, 'EVAL', [MEMORY_INFO, '1', key]));
     const hasLimit = /^maxmemory:[1-9]/m.test(info);
     const [, policy = 'noeviction'] = /^maxmemory_policy:([\w-]+)/m.exec(info) ?? [];
     if (!hasLimit || policy === 'noeviction') return;

@@ -1,4 +1,4 @@
-import type {Replacement} from '../client.js';
+import type {OwnCluster} from '../shared/cluster-replacement.js';
 import {handleFailuresOfAsking} from './asking.js';
 import {disconnect, isIoredisCluster, type IoredisCluster, type IoredisRedis} from './client.js';
 import {watchLogin, watchServerLogins} from './login.js';
@@ -11,7 +11,7 @@ export function openOwnCluster(
   client: IoredisCluster,
   omitsKeyPrefix: boolean,
   onProgress: () => void,
-): Replacement {
+): OwnCluster {
   // The timer that refreshes the hash slots would keep the process alive.
   const own = client.duplicate([], {...CONNECT_ONCE, slotsRefreshInterval: 0});
   own.on('error', () => {});

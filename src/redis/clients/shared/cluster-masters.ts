@@ -8,12 +8,15 @@
 import {explain} from '../../errors/explain.js';
 import type {Sender} from '../client.js';
 
-/** What one server says about its Cluster. */
-interface View {
-  /** The ID of that server. */
-  readonly myself: string | undefined;
-  /** The IDs of the masters that have hash slots. */
-  readonly owners: readonly string[];
+/** A client that is looking up its masters already may ignore the request, so it is asked twice. */
+const REFRESH_PAUSES_MS = [0, 200];
+
+/** One line of that reply. */
+interface ListedServer {
+  readonly id: string;
+  readonly address: string;
+  readonly isMyself: boolean;
+  readonly hasSlots: boolean;
 }
 
 /**
@@ -26,32 +29,48 @@ export async function allMasters(
   known: () => Promise<readonly Sender[]>,
   refresh: () => Promise<unknown>,
 ): Promise<readonly Sender[]> {
-  const masters = await known();
-  const views = await Promise.all(masters.map((master) => viewOf(master)));
-  const reached = new Set(views.map(({myself}) => myself));
-  if (views.every(({owners}) => owners.every((id) => reached.has(id)))) return masters;
-
-  await refresh();
-  const found = await known();
-  // The servers can disagree for a moment, so only the smallest of their numbers is certain.
-  const expected = Math.min(...views.map(({owners}) => owners.length));
-  if (found.length >= expected) return found;
-  throw new Error(`the client has found only ${found.length} of ${expected} masters`);
+  let masters = await known();
+  let missing = await missingMasters(masters);
+  for (const pauseMs of REFRESH_PAUSES_MS) {
+    if (missing.flat().length === 0) return masters;
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    await refresh();
+    masters = await known();
+    missing = await missingMasters(masters);
+  }
+  // The servers can disagree for a while, so a master is only missing if all of them say so.
+  const certain = missing[0]?.find((address) => missing.every((each) => each.includes(address)));
+  if (certain === undefined) return masters;
+  throw new Error(`the client has not found the master ${certain}`);
 }
 
-/** A server that refuses the question says nothing, and the known masters are then scanned. */
-async function viewOf(master: Sender): Promise<View> {
+/** Resolves, for each of the masters, to the addresses of the further masters that it names. */
+async function missingMasters(masters: readonly Sender[]): Promise<readonly string[][]> {
+  const lists = await Promise.all(masters.map((master) => serversKnownTo(master)));
+  const reachedIds = new Set(lists.map((list) => list.find(({isMyself}) => isMyself)?.id));
+  // Nothing can be concluded if a server refuses the question, or does not say which one it is.
+  if (reachedIds.has(undefined)) return [];
+  return lists.map((list) => {
+    // A proxy can have several shards behind one address.
+    const reached = new Set(list.filter(({id}) => reachedIds.has(id)).map(({address}) => address));
+    const owners = list.filter(({hasSlots}) => hasSlots).map(({address}) => address);
+    return owners.filter((address) => !reached.has(address));
+  });
+}
+
+async function serversKnownTo(master: Sender): Promise<readonly ListedServer[]> {
   const reply = await master.send('CLUSTER', ['NODES']).catch((error: unknown) => {
     if (explain(error) === undefined) throw error;
     return '';
   });
-  const servers = String(reply)
+  return String(reply)
     .split('\n')
     .map((line) => line.split(' '))
-    .map(([id = '', , flags = '', , , , , , slot = '']) => ({id, flags, slot}));
-  return {
-    myself: servers.find(({flags}) => flags.includes('myself'))?.id,
-    // A slot in brackets is only on its way to or from that server.
-    owners: servers.filter(({slot}) => /^\d/.test(slot)).map(({id}) => id),
-  };
+    .map(([id = '', address = '', flags = '', , , , , , slot = '']) => ({
+      id,
+      address: address.replace(/@.*/, ''),
+      isMyself: flags.includes('myself'),
+      // A slot in brackets is only on its way to or from that server.
+      hasSlots: /^\d/.test(slot),
+    }));
 }

@@ -1,101 +1,157 @@
 // The connection that stands in for a Cluster client at one master. It leads straight to that
 // master, so that a second master which hangs or is far away cannot hold it up.
 //
-// Only a Cluster client can follow a slot to another server, or reach the other masters. If that is
-// needed, a Cluster client of our own is opened behind the connection.
+// Only a Cluster client can find another server, so two jobs get a Cluster client of our own:
+//
+//   the follower  takes the commands whose keys are not at this master any more, because a slot has
+//                 moved, or because the master has a successor that the application does not know
+//   a scanner     serves one scan. It is always new, because an idle client misses fail-overs.
 
 import {within} from '../../../common/within.js';
 import {explain} from '../../errors/explain.js';
-import type {Master, OwnConnection, Replacement} from '../client.js';
+import type {Master, OwnConnection, Replacement, Sender} from '../client.js';
 import {firstKeyOf} from './key-arguments.js';
-import {roleOf} from './role.js';
+import {reachMasterOf, roleOf} from './role.js';
 
 /** After these replies a command was not executed, and another server has its key. */
 const REDIRECTIONS: ReadonlySet<string | undefined> = new Set(['MOVED', 'ASK']);
 
-/** A master that has answered no step of a login in this time counts as unreachable. */
-const SILENT_LOGIN_MS = 2000;
+/**
+ * If a master has answered no step of a login in this time, we also look for a successor. The time
+ * is well below the second after which callers with `ifUnavailable` give up.
+ */
+const SILENT_LOGIN_MS = 250;
 
 const INFO_SCRIPT = "return redis.call('INFO', ARGV[1])";
+
+/** A Cluster client of our own. */
+export interface OwnCluster extends Replacement {
+  masters(): Promise<readonly Sender[]>;
+}
 
 /** What the adapter of a Cluster client provides. */
 export interface ClusterAccess {
   /** Returns undefined if the application's client knows no master, or cannot learn of a new one. */
   readonly masterOf: (key: string) => Master | undefined;
   /** Opens a Cluster client of our own, and calls `onProgress` at each step of its login. */
-  readonly openCluster: (onProgress: () => void) => Replacement;
+  readonly openCluster: (onProgress: () => void) => OwnCluster;
 }
 
-/** Opens the connection that stands in at the master of a key. */
-export function openClusterReplacement(
-  {masterOf, openCluster}: ClusterAccess,
-  key: string,
-  onProgress: () => void,
-): Replacement {
-  const master = masterOf(key);
-  let direct: OwnConnection | undefined;
-  let cluster: Replacement | undefined;
-  let isClosed = false;
+export class ClusterReplacement implements Replacement {
+  readonly ready: Promise<unknown>;
+  /** A command that fails in the follower says nothing against the connection to the master. */
+  readonly outlastsFailures: boolean = true;
+  readonly #access: ClusterAccess;
+  readonly #key: string;
+  readonly #master: Master | undefined;
+  readonly #scanners = new Set<OwnCluster>();
+  /** Undefined if the master is unknown or has a successor. The follower then takes all commands. */
+  #direct: OwnConnection | undefined;
+  #follower: OwnCluster | undefined;
+  #isClosed = false;
 
-  const connectDirectly = async ({open}: Master): Promise<void> => {
-    let hasAnswered = false;
-    const own = open(() => {
-      hasAnswered = true;
-      onProgress();
-    });
-    direct = own;
-    // The machine of a master that hangs still accepts the connection, so no error would come.
-    await within(SILENT_LOGIN_MS, own.ready).catch((error: unknown) => {
-      if (!hasAnswered) throw error;
-    });
-    await own.ready;
-  };
-  const connectToCluster = async (): Promise<Replacement> => {
-    if (isClosed) throw new Error('the connection was closed');
-    if (cluster?.isOpen === false) {
-      cluster.close();
-      cluster = undefined;
-    }
-    // Any server answers its login, which says nothing about a master that was tried in vain.
-    const own = (cluster ??= openCluster(master === undefined ? onProgress : () => {}));
-    await own.ready;
-    return own;
-  };
+  /** Begins to connect to the master of a key. */
+  constructor(access: ClusterAccess, key: string, onProgress: () => void) {
+    this.#access = access;
+    this.#key = key;
+    this.#master = access.masterOf(key);
+    this.ready =
+      this.#master === undefined
+        ? this.#connectFollower(onProgress)
+        : this.#connectTo(this.#master, onProgress);
+  }
 
-  // A master that cannot be reached may have a successor which the client does not know yet.
-  const findSuccessor = (): Promise<unknown> => {
-    direct?.close();
-    direct = undefined;
-    return connectToCluster();
-  };
+  get isOpen(): boolean {
+    return (this.#direct ?? this.#follower)?.isOpen !== false;
+  }
 
-  const send: Replacement['send'] = async (command, args) => {
-    if (direct !== undefined && masterOf(firstKeyOf(command, args) ?? key)?.id === master?.id) {
+  async send(command: string, args: string[]): Promise<unknown> {
+    const master = this.#access.masterOf(firstKeyOf(command, args) ?? this.#key);
+    if (this.#direct !== undefined && master?.id === this.#master?.id) {
       try {
-        return await direct.send(command, args);
+        return await this.#direct.send(command, args);
       } catch (error) {
         if (!REDIRECTIONS.has(explain(error)?.replyCode)) throw error;
       }
     }
-    return (await connectToCluster()).send(command, args);
-  };
+    return (await this.#connectFollower()).send(command, args);
+  }
 
-  return {
-    ready: master === undefined ? connectToCluster() : connectDirectly(master).catch(findSuccessor),
-    // Trouble with the other masters must not end the requests to this one.
-    get isOpen() {
-      return (direct ?? cluster)?.isOpen !== false;
-    },
-    // If a Cluster client of our own is intact, a new one would not reach the master either.
-    outlastsFailures: true,
-    send,
-    // A script follows its key to the present master, where `INFO` would go to any server.
-    role: () => roleOf({send: (_info, args) => send('EVAL', [INFO_SCRIPT, '1', key, ...args])}),
-    masters: async () => (await connectToCluster()).masters?.() ?? [],
-    close() {
-      isClosed = true;
-      direct?.close();
-      cluster?.close();
-    },
-  };
+  /** A script follows its key to the present master, where `INFO` would go to any server. */
+  role(): Promise<string | undefined> {
+    return roleOf({
+      send: (_info, args) => this.send('EVAL', [INFO_SCRIPT, '1', this.#key, ...args]),
+    });
+  }
+
+  async masters(scanEnded: AbortSignal): Promise<readonly Sender[]> {
+    scanEnded.throwIfAborted();
+    const scanner = this.#openCluster();
+    this.#scanners.add(scanner);
+    scanEnded.addEventListener('abort', () => {
+      if (this.#scanners.delete(scanner)) scanner.close();
+    });
+    await scanner.ready;
+    return scanner.masters();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#direct?.close();
+    this.#closeFollower();
+    for (const scanner of this.#scanners) scanner.close();
+    this.#scanners.clear();
+  }
+
+  async #connectTo(master: Master, onProgress: () => void): Promise<void> {
+    let onAnswer: (() => void) | undefined;
+    const answered = new Promise<void>((resolve) => (onAnswer = resolve));
+    const direct = master.open(() => {
+      onAnswer?.();
+      onProgress();
+    });
+    this.#direct = direct;
+    try {
+      // The machine of a master that hangs still accepts the connection, so no error would come.
+      await within(SILENT_LOGIN_MS, Promise.race([answered, direct.ready]));
+      await direct.ready;
+    } catch {
+      await this.#raceWithFollower(direct);
+    }
+  }
+
+  /** Keeps whichever of the two connections reaches a master first. */
+  async #raceWithFollower(direct: OwnConnection): Promise<void> {
+    const following = this.#connectFollower().then((follower) =>
+      reachMasterOf(follower, this.#key),
+    );
+    const isDirectFirst = await Promise.any([
+      direct.ready.then(() => true),
+      following.then(() => false),
+    ]).catch(({errors}: AggregateError) => Promise.reject(errors[0]));
+    if (isDirectFirst) {
+      this.#closeFollower();
+    } else {
+      direct.close();
+      this.#direct = undefined;
+    }
+  }
+
+  /** By default the login is not reported, because any server may answer it. */
+  async #connectFollower(onProgress?: () => void): Promise<OwnCluster> {
+    if (this.#follower?.isOpen === false) this.#closeFollower();
+    const follower = (this.#follower ??= this.#openCluster(onProgress));
+    await follower.ready;
+    return follower;
+  }
+
+  #closeFollower(): void {
+    this.#follower?.close();
+    this.#follower = undefined;
+  }
+
+  #openCluster(onProgress: () => void = () => {}): OwnCluster {
+    if (this.#isClosed) throw new Error('the connection was closed');
+    return this.#access.openCluster(onProgress);
+  }
 }
