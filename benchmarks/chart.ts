@@ -14,9 +14,9 @@ interface ECharts {
 
 const COLOURS = {text: '#767d87', holdfast: '#2f81f7', peer: '#8b949e'};
 const COLUMNS = 2;
-const PANEL = {width: 420, height: 136};
+const PANEL = {width: 420, height: 160};
 /** Where the bars lie within a panel. Names stand to their left, and figures to their right. */
-const BARS = {left: 145, top: 46, width: 180, height: 72};
+const BARS = {left: 145, top: 46, width: 180, height: 96};
 
 /** Returns the text of an SVG file. */
 export function drawChart(lines: readonly PublishedLine[]): string {

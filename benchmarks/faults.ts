@@ -15,7 +15,12 @@ export interface FaultCounts {
 const SCENARIOS = ['client-cut', 'node-paused', 'client-frozen', 'node-restarted', 'nodes-flushed'];
 
 /** For each column of the table, the name of the library in the torture test. */
-const SUBJECTS = {holdfast: 'ours', redlock: 'redlock-5', 'redis-semaphore': 'redis-semaphore'};
+const SUBJECTS = {
+  holdfast: 'ours',
+  redlock: 'redlock-5',
+  'redis-semaphore': 'redis-semaphore',
+  'redlock-universal': 'redlock-universal',
+};
 
 /** The processes of a run mostly wait, so two cores are enough for this many. */
 const PARALLEL_RUNS = 4;
@@ -24,10 +29,11 @@ export const FAULTS_METHOD: string = `${RUN_SETTINGS.contenders} processes compe
   three Redis servers, while one kind of fault is applied again and again for
   ${RUN_SETTINGS.faultsMs / 1000} s. A cell counts the runs in which a process began its work while
   another one still took itself for the holder. The time for which a process was paused does not
-  count. The TTL is ${RUN_SETTINGS.ttlMs} ms, and all libraries renew after a third of it. The
-  clients of the other libraries have \`enableOfflineQueue: false\`, \`maxRetriesPerRequest: 0\` and
-  \`commandTimeout: 200\`, and redlock has \`retryCount: 1\` for renewals, so that they notice a
-  failure early.`;
+  count. The TTL is ${RUN_SETTINGS.ttlMs} ms. redlock-universal renews after four fifths of the
+  TTL, which leaves it less time than its default TTL of 30 s would. All others renew after a third.
+  The clients of the other libraries have
+  \`enableOfflineQueue: false\`, \`maxRetriesPerRequest: 0\` and \`commandTimeout: 200\`, and redlock
+  has \`retryCount: 1\` for renewals, so that they notice a failure early.`;
 
 /** A run throws if its processes do not get going, which says nothing about two holders. */
 async function runUntilStarted(options: RunOptions, triesLeft = 3): Promise<Run> {

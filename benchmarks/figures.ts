@@ -44,13 +44,19 @@ export interface Results {
 export const isMoreBetter = ({unit}: {readonly unit?: string | undefined}): boolean =>
   unit === '/s';
 
+/** Returns, for each library of a line, the subject whose settings have given the best figure. */
+export function bestSettings(line: Line): string[] {
+  const sign = isMoreBetter(line) ? 1 : -1;
+  const bestLast = Object.entries(line.values).toSorted(
+    ([, a], [, b]) => sign * (median(a) - median(b)),
+  );
+  return [...new Map(bestLast.map(([name]) => [libraryOf(name), name])).values()];
+}
+
 /** The values of the best variant of `over`; `undefined` if the line compares with nothing. */
 export function baseOf(line: Line): readonly number[] | undefined {
-  return Object.entries(line.values)
-    .filter(([name]) => libraryOf(name) === line.over)
-    .map(([, values]) => values)
-    .toSorted((a, b) => median(a) - median(b))
-    .at(isMoreBetter(line) ? -1 : 0);
+  const best = bestSettings(line).find((name) => libraryOf(name) === line.over);
+  return best === undefined ? undefined : line.values[best];
 }
 
 /**

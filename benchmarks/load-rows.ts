@@ -4,7 +4,7 @@ import {setTimeout as delay} from 'node:timers/promises';
 import {nowMs} from './figures.js';
 import {Servers, WorkerProcess, Workers} from './processes.js';
 import {record, type Row, type Run} from './run.js';
-import type {Settings, Subject} from './subjects.js';
+import {hasSemaphores, type Settings, type Subject} from './subjects.js';
 import {Throttle} from './throttle.js';
 
 /** Each of the libraries gets about half of the calls below through this many bytes. */
@@ -132,9 +132,7 @@ export const waitingProcesses: Row = {
         usPerRequest: run.line(`for ${what}, CPU of Redis for each request`, {unit: 'µs'}),
       };
       const growthLines = {growth: run.line(`for ${what}, the same ÷ that of 100`, {atMost: 1.5})};
-      const subjects = run.libraries.filter(
-        ({name}) => permits === undefined || name !== 'redlock',
-      );
+      const subjects = permits === undefined ? run.libraries : run.libraries.filter(hasSemaphores);
 
       await run.takeTurns(1, new Set(subjects), async (subject) => {
         const load = await loadOfWaiting(run, subject, many, permits);

@@ -27,10 +27,11 @@ const CHART = 'docs/comparison.svg';
 const NOISE = 0.95;
 
 const SPEED_METHOD = `The libraries take turns in random order, and a figure is the median of their
-  runs. All use ioredis. holdfast has its default settings. Where another library runs with several
-  settings, each figure is the best that it has reached. The other libraries renew a lock only in the
-  rows that need it, and then after a third of the TTL, as holdfast does: redis-semaphore by
-  \`refreshInterval\`, and redlock by \`automaticExtensionThreshold\`.`;
+  runs. All use ioredis. holdfast has its default settings, and redlock-universal has
+  \`performance: 'lean'\`. Where another library runs with several settings, its best one counts. The
+  other libraries renew a lock only in the rows that need it. redis-semaphore and redlock are set to
+  renew after a third of the TTL, as holdfast does. redlock-universal has no such setting, and renews
+  after four fifths.`;
 
 const RATE_LIMIT_METHOD = `holdfast uses \`tryStart\`, and rate-limiter-flexible uses \`consume\`,
   with and without \`enableAutoPipelining\` of ioredis. The window is one minute.`;

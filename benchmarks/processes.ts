@@ -13,7 +13,7 @@ const LIMIT_MS = 60_000;
 const LOCKS_IN_TURN = 256;
 
 /** The subjects that acquire a lock with a plain `SET`. All others use a script. */
-const SENDS_SET = new Set(['by hand', 'redis-semaphore']);
+const SENDS_SET = new Set(['by hand', 'redis-semaphore', 'redlock-universal']);
 
 /** A `Worker` in a process of its own. */
 export class WorkerProcess implements Disposable {

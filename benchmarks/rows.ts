@@ -5,29 +5,18 @@ import {promisify} from 'node:util';
 import {rolldown} from 'rolldown';
 
 import {startReplicated} from '../test/support/servers/start-replicated.js';
+import {contendedRows} from './contended-rows.js';
 import {median, nowMs, type Goal, type Line} from './figures.js';
 import {overload, waitingProcesses} from './load-rows.js';
 import {Servers, WorkerProcess, Workers} from './processes.js';
 import {rateChecks} from './rate-checks.js';
-import {alone, contended, LEAD_IN_MS, record, uncontended, type Row, type Run} from './run.js';
+import {alone, record, uncontended, type Row, type Run} from './run.js';
 import {serverChecks, serverLocks} from './server-rows.js';
-import {
-  entryOf,
-  libraryOf,
-  pipelining,
-  pollingEvery,
-  TWO_PINGS,
-  withUsing,
-  type Subject,
-} from './subjects.js';
+import {entryOf, libraryOf, pipelining, TWO_PINGS, withUsing, type Subject} from './subjects.js';
 
 const BY_HAND: Subject = {name: 'by hand'};
 const FLOOR: Subject = {name: 'floor'};
-const LOCAL_MUTEX: Subject = {name: 'local mutex'};
-const BARE_QUEUE: Subject = {name: 'bare queue'};
 const PUB_SUB: Subject = {name: 'pub/sub'};
-
-const OTHER_POLLING = [pollingEvery(1), pollingEvery(100)];
 
 const execute = promisify(execFile);
 
@@ -144,121 +133,7 @@ export const rows: Readonly<Record<string, Row>> = {
     },
   },
 
-  tasks: {
-    title: '50 tasks of one process share a lock and hold it for 1 ms',
-    method: `Where callers compete, each one asks for the lock again as soon as it has released it.
-      The other libraries poll every 1, 10 or 100 ms. Rare polls let one caller keep the lock, which
-      raises the number of turns and makes the others wait longer, so a library may not reach its
-      best figures with one setting. A run lasts 1 s, which also limits the longest wait. Where
-      several processes compete, they begin ${LEAD_IN_MS} ms before the run, so that the time for
-      opening connections does not count.`,
-    async measure(run) {
-      const goal = {unit: '/s', over: LOCAL_MUTEX.name, atLeast: 0.9};
-      await contended(run, {
-        subjects: run.isReport
-          ? run.withVariants(...OTHER_POLLING)
-          : [...run.libraries, LOCAL_MUTEX],
-        processes: 1,
-        tasks: 50,
-        holdMs: 1,
-        latencyMs: 1,
-        turns: 3,
-        lines: {perSecond: run.line('turns, over a network', goal)},
-      });
-    },
-  },
-
-  processes: {
-    title: '4 processes with 8 tasks each share a lock and hold it for 2 ms',
-    isDetail: true,
-    async measure(run) {
-      const goal = {unit: '/s', over: 'before', atLeast: 1.3};
-      await contended(run, {
-        subjects: run.libraries,
-        processes: 4,
-        tasks: 8,
-        holdMs: 2,
-        lines: {
-          perSecond: run.line('sections', goal),
-          commands: run.line('commands per section', {atMost: 0.5}),
-        },
-      });
-    },
-  },
-
-  'many-processes': {
-    title: '16 processes share a lock and hold it for 1 ms',
-    async measure(run) {
-      await contended(run, {
-        subjects: run.isReport
-          ? run.withVariants(...OTHER_POLLING)
-          : [...run.libraries, BARE_QUEUE],
-        processes: run.isQuick ? 2 : 16,
-        tasks: 1,
-        holdMs: 1,
-        lines: {
-          perSecond: run.line('turns', {
-            unit: '/s',
-            over: 'redis-semaphore',
-            atLeast: 0.85,
-            headline: '16 processes want one lock: turns',
-          }),
-          longestWaitMs: run.line('longest wait', {
-            unit: 'ms',
-            headline: '16 processes want one lock: longest wait',
-          }),
-          gapUs: run.line('time between two holders', {
-            unit: 'µs',
-            over: BARE_QUEUE.name,
-            atMost: 1.7,
-            isDetail: true,
-          }),
-          commands: run.line('commands per turn', {atMost: 3, isDetail: true}),
-          share: run.line('turns of the slowest ÷ the fastest', {atLeast: 0.9, isDetail: true}),
-        },
-      });
-    },
-  },
-
-  'network-processes': {
-    title: 'The same over a simulated network',
-    async measure(run) {
-      await contended(run, {
-        subjects: run.withVariants(...OTHER_POLLING),
-        processes: run.isQuick ? 2 : 16,
-        tasks: 1,
-        holdMs: 1,
-        latencyMs: 1,
-        turns: run.isReport ? 3 : 5,
-        lines: {
-          perSecond: run.line('turns', {unit: '/s', over: 'redis-semaphore', atLeast: 1.2}),
-          longestWaitMs: run.line('longest wait', {unit: 'ms'}),
-        },
-      });
-    },
-  },
-
-  semaphore: {
-    title: '8 processes share a semaphore with 5 permits and hold one for 5 ms',
-    async measure(run) {
-      await contended(run, {
-        subjects: run
-          .withVariants(...OTHER_POLLING)
-          .filter(({name}) => libraryOf(name) !== 'redlock'),
-        processes: run.isQuick ? 2 : 8,
-        tasks: 2,
-        holdMs: 5,
-        turns: 3,
-        settings: {permits: 5},
-        lines: {
-          perSecond: run.line('turns', {unit: '/s', over: 'redis-semaphore'}),
-          longestWaitMs: run.line('longest wait', {unit: 'ms'}),
-          commands: run.line('commands per turn', {isDetail: true}),
-          share: run.line('turns of the slowest ÷ the fastest', {atLeast: 0.9, isDetail: true}),
-        },
-      });
-    },
-  },
+  ...contendedRows,
 
   waiters: {
     title: '1000 callers of one process wait, until all are served',

@@ -1,9 +1,9 @@
 import {startProxy} from '../test/support/servers/proxy.js';
-import {isMoreBetter, median, nowMs, type Goal, type Line} from './figures.js';
+import {isMoreBetter, type Goal, type Line} from './figures.js';
 import {RATE_LIMIT_VARIANTS} from './limiters.js';
 import {Servers, WorkerProcess, Workers} from './processes.js';
 import {pipelining, type Settings, type Subject} from './subjects.js';
-import type {Amount, Section, Setup} from './worker.js';
+import type {Amount, Setup} from './worker.js';
 
 /** A benchmark that can be measured by name. Each figure that it yields is a `Line`. */
 export interface Row {
@@ -109,7 +109,7 @@ export class Run {
 }
 
 /** For each figure of a turn that is of interest, the line that shows it. */
-type Lines<Figure extends string> = Readonly<Partial<Record<Figure, Line>>>;
+export type Lines<Figure extends string> = Readonly<Partial<Record<Figure, Line>>>;
 
 /** Adds the figures of one turn of a subject to their lines. */
 export function record<Figure extends string>(
@@ -183,67 +183,4 @@ export async function uncontended(
       });
     }
   }
-}
-
-/**
- * While other subjects have their turn, the processes of holdfast close their idle subscriptions.
- * A lock that is contended all the time does not pay for opening them again.
- */
-export const LEAD_IN_MS = 500;
-
-interface Contended {
-  readonly subjects: readonly Subject[];
-  readonly processes: number;
-  /** How many tasks each process runs. */
-  readonly tasks: number;
-  readonly holdMs: number;
-  readonly latencyMs?: number;
-  /** How often each subject is measured. @defaultValue 5 */
-  readonly turns?: number;
-  readonly settings?: Partial<Settings>;
-  readonly lines: Lines<'perSecond' | 'commands' | 'longestWaitMs' | 'share' | 'gapUs'>;
-}
-
-/** Measures tasks that share one lock, and each take it again as soon as they have released it. */
-export async function contended(
-  run: Run,
-  {subjects, processes, tasks, holdMs, latencyMs = 0, turns = 5, settings = {}, lines}: Contended,
-): Promise<void> {
-  const forMs = run.isQuick ? 100 : 1000;
-  const leadInMs = run.isQuick || processes === 1 ? 0 : LEAD_IN_MS;
-  const remaining = new Set(subjects);
-  await using servers = await Servers.start(1);
-  // The proxy can run in this process, which is idle while the workers are measured.
-  await using proxy = await startProxy(servers.nodes[0]);
-  proxy.delay(latencyMs);
-  const urls = latencyMs === 0 ? servers.urls : [proxy.url];
-  using workers = new Workers([...Array(processes).keys()]);
-  await run.takeTurns(1, remaining, (subject) =>
-    workers.all((worker) => worker.call('open', subject, {urls, settings})),
-  );
-  await run.takeTurns(run.isQuick ? 2 : turns + 1, remaining, async (subject, turn) => {
-    const isWarmUp = turn === 0;
-    const times = isWarmUp ? {leadInMs: 0, forMs: forMs / 2} : {leadInMs, forMs};
-    const contention = {tasks, holdMs, startAtMs: nowMs() + 50, ...times};
-    const before = await servers.sent(subject);
-    const results = await workers.all((worker) => worker.call('contend', subject, contention));
-    const commands = (await servers.sent(subject)) - before;
-    if (isWarmUp) return;
-    const counts = results.map(({sections}) => sections.length);
-    const waitsMs = results.flatMap((result) => result.waitsMs);
-    record(lines, subject, {
-      perSecond: (1000 * counts.reduce((sum, count) => sum + count, 0)) / forMs,
-      commands: commands / results.reduce((sum, {acquired}) => sum + acquired, 0),
-      // A percentile would hide a starved process behind the many short waits of a lucky one.
-      longestWaitMs: Math.max(...waitsMs),
-      share: Math.min(...counts) / Math.max(...counts),
-      gapUs: 1000 * median(gapsMs(results.flatMap(({sections}) => sections))),
-    });
-  });
-}
-
-/** Returns the times for which an exclusive lock was unused between one section and the next. */
-function gapsMs(sections: readonly Section[]): number[] {
-  const inOrder = sections.toSorted((a, b) => a.fromMs - b.fromMs);
-  return inOrder.slice(1).map(({fromMs}, index) => fromMs - (inOrder[index]?.toMs ?? fromMs));
 }

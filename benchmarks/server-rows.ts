@@ -32,7 +32,7 @@ export const serverLocks: Row = {
       ...costLines(run, {isDetail: true}),
     });
     await serve(run, subjects, 'held lock', {
-      perSecond: run.line('requests that hold the lock for 1 ms', {...goal, atLeast: 0.9}),
+      perSecond: run.line('requests that hold the lock for 1 ms', {...goal, atLeast: 1}),
     });
   },
 };

@@ -61,12 +61,14 @@ export interface Held {
   release(): Promise<unknown>;
 }
 
+type Work = () => Promise<void>;
+
 export interface Locks {
   acquire(name: string): Promise<Held>;
   /** Runs a function under a lock that is renewed. The baselines have no such call. */
-  using?(name: string, work: () => Promise<void>): Promise<unknown>;
+  using?(name: string, work: Work): Promise<unknown>;
   /** Only holdfast has `once`. */
-  once?(name: string, work: () => Promise<void>): Promise<void>;
+  once?(name: string, work: Work): Promise<void>;
 }
 
 type Open = (
@@ -76,12 +78,21 @@ type Open = (
 ) => Locks | Promise<Locks>;
 
 /** The packages that holdfast is compared with. */
-export const PEERS: readonly Subject[] = [{name: 'redlock'}, {name: 'redis-semaphore'}];
+export const PEERS: readonly Subject[] = [
+  {name: 'redlock'},
+  {name: 'redis-semaphore'},
+  {name: 'redlock-universal'},
+];
 
-/** The default of redis-semaphore. redlock would poll only every 200 ms. */
+const PEERS_WITHOUT_SEMAPHORES = new Set(['redlock', 'redlock-universal']);
+
+export const hasSemaphores = ({name}: Subject): boolean =>
+  !PEERS_WITHOUT_SEMAPHORES.has(libraryOf(name));
+
+/** The default of redis-semaphore. The other peers would poll only every 100 or 200 ms. */
 const POLL_MS = 10;
 
-/** holdfast renews a lock after a third of its TTL, and the peers are set to do the same. */
+/** holdfast renews a lock after a third of its TTL. Peers with such a setting do the same. */
 const renewAfterMs = (ttlMs: number): number => Math.floor(ttlMs / 3);
 
 // The path is relative to `.cache/benchmarks`, from where this file runs.
@@ -125,6 +136,22 @@ function majority(
     for (const client of clients) send(client).then(count, () => count(false));
   });
 }
+
+/** Makes an `acquire` of the `using` of a peer that renews its locks only there. */
+const heldBy =
+  (using: (name: string, work: Work) => Promise<void>) =>
+  (name: string): Promise<Held> =>
+    new Promise((resolve, reject) => {
+      const work: Work = () =>
+        new Promise((end) => {
+          const release = (): Promise<void> => {
+            end();
+            return section;
+          };
+          resolve({release});
+        });
+      const section = using(name, work).catch(reject);
+    });
 
 const kinds: Readonly<Record<string, Open>> = {
   /** The baseline for a free lock: `SET NX PX`, and an `EVALSHA` that compares and deletes. */
@@ -235,7 +262,7 @@ const kinds: Readonly<Record<string, Open>> = {
   redlock(clients, {ttlMs, timeoutMs, keepAlive}, pollMs) {
     interface Redlock {
       acquire(names: string[], ttlMs: number): Promise<Held>;
-      using(names: string[], ttlMs: number, work: () => Promise<void>): Promise<void>;
+      using(names: string[], ttlMs: number, work: Work): Promise<void>;
     }
     const {default: Class} = packages('redlock') as {
       default: new (clients: readonly Redis[], settings: object) => Redlock;
@@ -246,22 +273,39 @@ const kinds: Readonly<Record<string, Open>> = {
       retryJitter: pollMs,
       automaticExtensionThreshold: ttlMs - renewAfterMs(ttlMs),
     });
-    const keep = (name: string): Promise<Held> =>
-      new Promise((resolve, reject) => {
-        const work = (): Promise<void> =>
-          new Promise((end) => {
-            const release = (): Promise<void> => {
-              end();
-              return using;
-            };
-            resolve({release});
-          });
-        const using = redlock.using([name], ttlMs, work).catch(reject);
-      });
+    const using = (name: string, work: Work): Promise<void> => redlock.using([name], ttlMs, work);
     return {
-      acquire: keepAlive ? keep : (name) => redlock.acquire([name], ttlMs),
-      using: (name, work) => redlock.using([name], ttlMs, work),
+      acquire: keepAlive ? heldBy(using) : (name) => redlock.acquire([name], ttlMs),
+      using,
     };
+  },
+
+  'redlock-universal'(clients, {ttlMs, timeoutMs, keepAlive}, pollMs) {
+    interface UniversalLock {
+      acquire(): Promise<object>;
+      release(handle: object): Promise<boolean>;
+      using(work: Work): Promise<void>;
+    }
+    const {IoredisAdapter, createLock, createRedlock} = packages('redlock-universal') as {
+      IoredisAdapter: new (client: Redis, options: object) => object;
+      createLock: (config: object) => UniversalLock;
+      createRedlock: (config: object) => UniversalLock;
+    };
+    const adapters = clients.map((client) => new IoredisAdapter(client, {timeout: timeoutMs}));
+    const [adapter] = adapters;
+    const [ttl, retryDelay, retryAttempts] = [ttlMs, pollMs, Math.ceil(timeoutMs / pollMs)];
+    // Without `lean`, each new lock object would begin with a `PING`.
+    const lockOf = (key: string): UniversalLock =>
+      adapters.length === 1
+        ? createLock({adapter, key, ttl, retryDelay, retryAttempts, performance: 'lean'})
+        : createRedlock({adapters, key, ttl, retryDelay, retryAttempts});
+    const using = (name: string, work: Work): Promise<void> => lockOf(name).using(work);
+    const acquire = async (name: string): Promise<Held> => {
+      const lock = lockOf(name);
+      const handle = await lock.acquire();
+      return {release: () => lock.release(handle)};
+    };
+    return {acquire: keepAlive ? heldBy(using) : acquire, using};
   },
 
   'redis-semaphore'(clients, {ttlMs, timeoutMs, keepAlive, permits}, pollMs) {

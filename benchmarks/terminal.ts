@@ -6,7 +6,7 @@ import {print} from './setup.js';
 import type {Subject} from './subjects.js';
 
 const LABEL_WIDTH = 66;
-const CELL_WIDTH = 16;
+const CELL_WIDTH = 18;
 
 export function printHead(subjects: readonly Subject[]): void {
   print(tableRow('', ['target', ...subjects.map(({name}) => name), '1 is']));
