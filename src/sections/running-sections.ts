@@ -40,7 +40,8 @@ export class RunningSection extends LockedFrame {
   /** The lock of this section, or of a section around it, that has a time limit of its own. */
   readonly #selfLimitedLock: Lock | undefined;
 
-  readonly #link: Link<RunningSection>;
+  /** Undefined after the end. */
+  #link: Link<RunningSection> | undefined;
   readonly #register: Register;
 
   constructor(owner: RunningSections, lock: Lock, traits: SectionTraits, register: Register) {
@@ -58,10 +59,16 @@ export class RunningSection extends LockedFrame {
     return this.#selfLimitedLock?.isHeld === true;
   }
 
-  override end(): void {
-    if (this.hasEnded) return;
+  /** Ends only the frame, so that no promise is tracked while the release is on its way. */
+  endFlow(): void {
     super.end();
+  }
+
+  override end(): void {
+    if (this.#link === undefined) return;
+    this.endFlow();
     this.#register.running.remove(this.#link);
+    this.#link = undefined;
     this.#register.onEnd();
   }
 }
@@ -103,8 +110,8 @@ export class RunningSections {
   }
 
   /** Runs `work` as a section. `work` has to release the lock. */
-  async run<T>(lock: Lock, work: () => Promise<T>, traits?: SectionTraits): Promise<T> {
-    const section = this.begin(lock, traits);
+  async run<T>(lock: Lock, work: () => Promise<T>): Promise<T> {
+    const section = this.begin(lock);
     try {
       return await section.enter(work);
     } finally {

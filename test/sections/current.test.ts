@@ -37,6 +37,15 @@ describe('locker.current', () => {
     for (const [current, stored] of results) expect(current).to.be.a('number').and.equal(stored);
   });
 
+  it('gives the lock to a query that starts only when it is awaited', async () => {
+    const query: PromiseLike<boolean> = {
+      // oxlint-disable-next-line unicorn/no-thenable -- Query builders look like this.
+      then: (onDone) => Promise.resolve(locker.current('a')?.isHeld === true).then(onDone),
+    };
+
+    expect(await locker.using('a', () => query)).to.equal(true);
+  });
+
   it('finds each name of each section around the caller', async () => {
     await locker.using(['a', 'b'], (outer) =>
       locker.once('c', (inner) => {
