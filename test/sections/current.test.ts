@@ -5,6 +5,7 @@ import {once} from 'node:events';
 import {setImmediate as nextTurn} from 'node:timers/promises';
 
 import {rejectionOf} from '../support/rejection.js';
+import {until} from '../support/until.js';
 
 describe('locker.current', () => {
   let redis: MemoryRedis;
@@ -44,6 +45,21 @@ describe('locker.current', () => {
     };
 
     expect(await locker.using('a', () => query)).to.equal(true);
+  });
+
+  it('is undefined for what the work has left behind, while the release is under way', async () => {
+    let seenLater: Promise<unknown> | undefined;
+    const section = locker.using('a', () => {
+      redis.pause();
+      seenLater = nextTurn().then(() => locker.current('a'));
+    });
+    await until(() => seenLater !== undefined);
+
+    const seen = await seenLater;
+    redis.resume();
+    await section;
+
+    expect(seen).to.equal(undefined);
   });
 
   it('finds each name of each section around the caller', async () => {
