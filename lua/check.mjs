@@ -14,7 +14,10 @@ const KEYLESS = new Set(["'TIME'", "'PUBLISH'"]);
 
 const MAX_COLUMNS = 100;
 
-/** Variables and parameters with these names, or with a name that ends in `Key`, stand for keys. */
+/**
+ * Variables and parameters with these names, or with a name that ends in `Key`, stand for keys. A
+ * name that ends in `Keys` stands for a list of keys.
+ */
 const KEY_NAMES = new Set(['lock', 'counter', 'queue', 'readers', 'calls', 'key']);
 
 const isKeyName = (name = '') => KEY_NAMES.has(name) || name.endsWith('Key');
@@ -23,7 +26,7 @@ const isKey = (node) =>
   isKeyName(node?.name) ||
   (node?.operator === 'and' && isKey(node.right)) ||
   node?.base?.name === 'KEYS' ||
-  (node?.base?.name === 'unpack' && node.arguments[0].name === 'KEYS');
+  (node?.base?.name === 'unpack' && /^KEYS$|Keys$/.test(node.arguments[0].name));
 
 const nodesOf = (node) => [
   node,

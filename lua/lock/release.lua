@@ -20,7 +20,26 @@ local function release(lock, queue, counter, token)
   return notOwnedReply(owner)
 end
 
-local replies = {}
+-- Releases all locks with three commands, if each is still owned and nobody waits for any of them.
+-- Otherwise changes nothing, and returns nil.
+local function releaseTogether()
+  local lockKeys, queueKeys, replies = {}, {}, {}
+  for i = 1, #ARGV do lockKeys[i], queueKeys[i] = KEYS[3 * i - 2], KEYS[3 * i - 1] end
+  if redis.call('EXISTS', unpack(queueKeys)) > 0 then return nil end
+
+  local owners = redis.call('MGET', unpack(lockKeys))
+  for i = 1, #ARGV do
+    if owners[i] ~= ARGV[i] then return nil end
+    replies[i] = NOBODY_WAITS
+  end
+  redis.call('DEL', unpack(lockKeys))
+  return replies
+end
+
+local replies = #ARGV > 2 and releaseTogether()
+if replies then return replies end
+
+replies = {}
 for i = 1, #KEYS / 3 do
   local lock, queue, counter = KEYS[3 * i - 2], KEYS[3 * i - 1], KEYS[3 * i]
   local token = ARGV[i]

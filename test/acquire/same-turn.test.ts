@@ -6,8 +6,9 @@ import {rejectionOf} from '../support/rejection.js';
 import {MemoryNodes} from '../support/memory-nodes.js';
 import {lockersOn} from '../support/lockers.js';
 import {newName} from '../support/names.js';
-import {keyOf, queueKeyOf} from '../support/nodes.js';
+import {fenceKeyOf, keyOf, queueKeyOf} from '../support/nodes.js';
 import {oneNode} from '../support/topologies.js';
+import {until} from '../support/until.js';
 
 describe('calls of one turn of the event loop', () => {
   const lockers = lockersOn(oneNode);
@@ -62,6 +63,63 @@ describe('calls of one turn of the event loop', () => {
 
     expect(released).to.deep.equal([false, true]);
     expect(await redis?.exists(keyOf(broken))).to.equal(0);
+  });
+
+  it('counts on from the fencing counter of a name between new names', async () => {
+    const {direct} = await oneNode.get();
+    const [used, far] = [newName(), 2 ** 52];
+    await direct[0]?.set(fenceKeyOf(used), far, 'PX', 5000);
+    const names = [newName(), newName(), used, newName(), newName()];
+
+    const fences = await Promise.all(
+      names.map((name) => lockers.one.using(name, ({fence}) => fence)),
+    );
+
+    expect(fences.map((fence) => fence > far)).to.deep.equal([false, false, true, false, false]);
+    expect(await direct[0]?.mget(names.map(fenceKeyOf))).to.deep.equal(fences.map(String));
+  });
+
+  it('keeps a lock that somebody else has taken, between locks that are released', async () => {
+    const {direct} = await oneNode.get();
+    const [taken, ...others] = [newName(), newName(), newName(), newName()];
+    const locks = await Promise.all([...others, taken].map((name) => lockers.one.acquire(name)));
+    await direct[0]?.set(keyOf(taken), 'somebody else', 'PX', 5000);
+
+    const released = await Promise.all(locks.map((lock) => lock.release()));
+
+    expect(released).to.deep.equal([true, true, true, false]);
+    expect(await direct[0]?.get(keyOf(taken))).to.equal('somebody else');
+  });
+
+  it('fails only the name whose fencing counter is no counter, between new names', async () => {
+    const {direct} = await oneNode.get();
+    const broken = newName();
+    await direct[0]
+      ?.multi()
+      .hset(fenceKeyOf(broken), 'a', 'b')
+      .pexpire(fenceKeyOf(broken), 5000)
+      .exec();
+    const names = [newName(), newName(), broken, newName()];
+
+    const results = await Promise.allSettled(names.map((name) => lockers.one.tryAcquire(name)));
+
+    const areGranted = results.map(({status}) => status === 'fulfilled');
+    expect(areGranted).to.deep.equal([true, true, false, true]);
+    expect(await direct[0]?.exists(keyOf(broken))).to.equal(0);
+  });
+
+  it('passes a lock on to its waiter, between locks that nobody waits for', async () => {
+    const {direct} = await oneNode.get();
+    const wanted = newName();
+    const names = [newName(), newName(), wanted, newName()];
+    const locks = await Promise.all(names.map((name) => lockers.one.acquire(name)));
+    const waiting = lockers.other.acquire(wanted);
+    await until(async () => (await direct[0]?.exists(queueKeyOf(wanted))) === 1);
+
+    await Promise.all(locks.map((lock) => lock.release()));
+
+    expect(await direct[0]?.exists(keyOf(wanted))).to.equal(1);
+    await (await waiting).release();
   });
 
   it('releases readers beside one whose wait queue is broken', async () => {

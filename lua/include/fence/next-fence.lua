@@ -24,12 +24,21 @@ local function counterTtlFor(ttlMs)
   return string.format('%d', math.max(tonumber(MIN_COUNTER_TTL_MS), 2 * ttlMs))
 end
 
+-- If the previous counter of this script was missing: the first fencing token of a new counter.
+local firstFence
+
 -- Issues `count` fencing tokens. Returns the last of them, or an error.
 local function nextFence(counter, count, ttlMs)
   local MAX_SAFE_INTEGER = 9007199254740991
   local NOT_A_COUNTER = 'FENCE the counter is not a whole number below 2^53'
 
   local floor = fenceFloor()
+  -- The names of a batch are mostly all new or all in use, and a new counter needs only one SET.
+  if firstFence and count == '1' and redis.call('SET', counter, firstFence, 'PX', ttlMs, 'NX') then
+    return floor + 1
+  end
+  firstFence = nil
+
   local fence = redis.pcall('INCRBY', counter, count)
   if type(fence) ~= 'number' then
     return string.find(fence.err, 'integer') and redis.error_reply(NOT_A_COUNTER) or fence
@@ -38,9 +47,12 @@ local function nextFence(counter, count, ttlMs)
   local minFence = floor + count
   if fence < minFence or fence >= floor + FENCES_PER_STEP then
     -- The counter was last written in another step of the clock, so its TTL needs a renewal too.
+    local wasMissing = fence == 1
     fence = math.max(fence, minFence)
     if fence >= MAX_SAFE_INTEGER then return redis.error_reply(NOT_A_COUNTER) end
-    redis.call('SET', counter, string.format('%.0f', fence), 'PX', ttlMs)
+    local text = string.format('%.0f', fence)
+    redis.call('SET', counter, text, 'PX', ttlMs)
+    firstFence = wasMissing and text
   elseif ttlMs ~= MIN_COUNTER_TTL_MS and redis.call('PTTL', counter) < ttlMs / 2 then
     -- The counter got its TTL a moment ago, but from a holder whose lock was shorter than this one.
     -- Most locks need only the minimum, which every counter gets, and so they skip the PTTL.
