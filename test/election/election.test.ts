@@ -410,6 +410,29 @@ describe('an election', () => {
     }
   });
 
+  it('says without a request whether its candidate leads', async () => {
+    const [first, second] = [newElection(), newElection()];
+    const leading = (): boolean[] => [first.isLeader, second.isLeader];
+    expect(leading(), 'before a campaign').to.deep.equal([false, false]);
+    const leader = new Candidate('a', first);
+    await clock.advance(10);
+    const next = new Candidate('b', second);
+    await clock.advance(10);
+    expect(leading(), 'in a term').to.deep.equal([true, false]);
+
+    void leader.term.resign();
+    expect(leading(), 'while the leader stops').to.deep.equal([true, false]);
+    await leader.returns();
+    await clock.advance(10);
+    expect(leading(), 'in the next term').to.deep.equal([false, true]);
+
+    redis.pause();
+    await clock.advance(TTL_MS);
+    expect(leading(), 'while the function outlasts its lock').to.deep.equal([false, false]);
+    redis.resume();
+    await next.returns();
+  });
+
   it('says when its campaign has failed, and that it has stopped', async () => {
     await redis.send('LPUSH', ['lock:x', 'a list']);
     const election = newElection();

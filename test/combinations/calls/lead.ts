@@ -60,24 +60,33 @@ export const lead: Call<LeadArgs> = {
         const lock = me.locker.current(name);
         if (lock?.fence !== term.fence) throw new Error('`current` is not the lock of the term');
         lock.signal.addEventListener('abort', () => (entry.lostAt = model.now()));
-        await asSection(context, lock, () => serve(context, term, lock.token, holdMs));
+        await asSection(context, lock, () => serve(context, election, term, lock.token, holdMs));
         ending.abort();
       },
       {signal: ending.signal},
     );
+    if (election.isLeader) throw new Error('the candidate leads after its campaign');
     return 'done';
   },
 };
 
 /** Leads for a time, and ignores the signal of the term. */
-async function serve(context: Context, term: Term, token: string, holdMs: number): Promise<void> {
+async function serve(
+  context: Context,
+  election: LeaderElection,
+  term: Term,
+  token: string,
+  holdMs: number,
+): Promise<void> {
   const {entry, me, model} = context;
   model.holds(entry, {
     token,
     fence: term.fence,
     signal: term.signal,
     get isHeld() {
-      return term.isLeader;
+      const isLeader = election.isLeader;
+      if (term.isLeader && !isLeader) model.violate('error', `${entry.name} denies that it leads`);
+      return isLeader;
     },
     get remainingMs() {
       return term.remainingMs;
