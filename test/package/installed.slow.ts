@@ -1,5 +1,6 @@
 import {expect} from 'chai';
 
+import {read} from '../docs/support/pages.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {UNIT_TEST, WITH_IMPORT, WITH_REQUIRE} from './support/programs.js';
@@ -101,6 +102,32 @@ describe('the installed package with other tools', function () {
     );
   });
 
+  withTool(
+    'works in Deno without the permission for the host name',
+    'deno@2.9.6',
+    async (modules) => {
+      await project.write({
+        'lead.mjs': `import {Locker} from 'holdfast';
+        import {LeaderElection} from 'holdfast/election';
+        import {Redis} from 'ioredis';
+        import process from 'node:process';
+        process.on('warning', ({code}) => console.log(code));
+        const redis = new Redis(process.env.REDIS_URL);
+        const locker = new Locker(redis);
+        await locker.using('deno', () => {});
+        for await (const term of new LeaderElection(locker, 'deno').terms()) {
+          console.log(term.isLeader);
+          break;
+        }
+        await locker.close();
+        redis.disconnect();`,
+      });
+      const args = ['run', '--allow-net', '--allow-env', 'lead.mjs'];
+
+      expect(await project.run(`${modules}/.bin/deno`, args, env)).to.equal('true');
+    },
+  );
+
   for (const format of ['cjs', 'esm'] as const) {
     const title = `extends locks in a worker thread in a bundle by esbuild, format ${format}`;
     withTool(title, 'esbuild@0.28.2', async (modules) => {
@@ -123,6 +150,58 @@ describe('the installed package with other tools', function () {
 
     await project.run(process.execPath, [`${modules}/jest/bin/jest.js`, 'lock.test.js'], env);
   });
+
+  withTool('works under the fake timers of the manual in Jest', 'jest@30.5.2', async (modules) => {
+    const [fakeTimers] = /^jest\.useFakeTimers.*$/m.exec(read('docs/testing.md')) ?? expect.fail();
+    await project.write({
+      'timers.test.js': `const {Locker} = require('holdfast');
+        const {Redis} = require('ioredis');
+        ${fakeTimers}
+        test('the first lock on a client that is connecting', async () => {
+          const redis = new Redis(process.env.REDIS_URL);
+          const locker = new Locker(redis);
+          expect(await locker.using('timers', () => 'locked')).toBe('locked');
+          await locker.close();
+          redis.disconnect();
+        });`,
+    });
+
+    await project.run(
+      process.execPath,
+      [`${modules}/jest/bin/jest.js`, '--forceExit', 'timers.test.js'],
+      env,
+    );
+  });
+
+  for (const [vite, option] of [
+    ['vite@7.3.8', 'esbuild'],
+    ['vite@8.4.6', 'oxc'],
+  ] as const) {
+    withTool(
+      `runs \`await using\` in the dev server of ${vite} with the option of the manual`,
+      vite,
+      async (modules) => {
+        const [setting] =
+          new RegExp(`${option}: {[^}]+}`).exec(read('docs/reference.md')) ?? expect.fail();
+        await project.write({
+          'section.ts': `import {Locker} from 'holdfast';
+          export async function run(redis: never) {
+            await using locker = new Locker(redis);
+            await using lock = await locker.acquire('vite');
+            return lock.isHeld;
+          }`,
+          'dev.mjs': `import {createServer} from '${modules}/vite/dist/node/index.js';
+          import {Redis} from 'ioredis';
+          const server = await createServer({${setting}, server: {middlewareMode: true, ws: false}, logLevel: 'error'});
+          const {run} = await server.ssrLoadModule('/section.ts');
+          console.log(await run(new Redis(process.env.REDIS_URL)));
+          process.exit();`,
+        });
+
+        expect(await project.run(process.execPath, ['dev.mjs'], env)).to.equal('true');
+      },
+    );
+  }
 
   for (const options of [
     {module: 'commonjs'},
