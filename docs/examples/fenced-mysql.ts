@@ -13,20 +13,24 @@ const CLAIM = `
   on duplicate key update largest = greatest(largest, values(largest))`;
 const READ = 'select largest from fences where resource = ? for update';
 
+/** A lock, or for a leader `{resources: [election.name], fence: term.fence}`. */
+export type Holder = Pick<Lock, 'resources' | 'fence'>;
+
 /** Runs `work` in a transaction, unless a later holder has begun one. */
 export async function fenced<T>(
   pool: Pool,
-  lock: Lock,
+  {resources, fence}: Holder,
   work: (db: PoolConnection) => Promise<T>,
 ): Promise<T> {
   const db = await pool.getConnection();
   try {
     await db.beginTransaction();
-    for (const name of lock.resources) {
-      await db.execute(CLAIM, [name, lock.fence]);
+    // In different orders, two transactions could wait for each other.
+    for (const name of [...resources].sort()) {
+      await db.execute(CLAIM, [name, fence]);
       const [[row]] = await db.execute<RowDataPacket[]>(READ, [name]);
-      if (Number(row?.largest) > lock.fence) {
-        throw new LockLostError(lock.resources, 'a later holder has already written');
+      if (Number(row?.largest) > fence) {
+        throw new LockLostError(resources, 'a later holder has already written');
       }
     }
     const result = await work(db);

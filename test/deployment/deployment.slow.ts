@@ -3,7 +3,7 @@ import {spawn, type ChildProcess} from 'node:child_process';
 import {once} from 'node:events';
 import {fileURLToPath} from 'node:url';
 
-import {Postgres} from '../recipes/support/postgres.js';
+import {startPostgresWithPool, type PooledPostgres} from '../recipes/support/postgres.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
@@ -40,12 +40,11 @@ class Instance {
 describe('a web service with a database', function () {
   this.timeout(60_000 + DEPLOYMENTS * 20_000);
 
-  let db: Postgres | undefined;
+  let db: PooledPostgres;
   let redis: RedisServer;
 
-  before(async function () {
-    db = await Postgres.start();
-    if (db === undefined) this.skip();
+  before(async () => {
+    db = await startPostgresWithPool();
     redis = await startRedis();
     await db.pool.query('create table show as select 0 as sold');
     await db.pool.query('create table booking (seat int, request text)');
@@ -54,9 +53,8 @@ describe('a web service with a database', function () {
   after(() => Promise.all([db?.stop(), redis?.stop()]));
 
   it('sells each seat once while new versions replace old ones under load', async () => {
-    if (db === undefined) return;
-    const {pool, folder} = db;
-    const start = (): Promise<Instance> => Instance.start(folder, redis.url);
+    const {pool, url} = db;
+    const start = (): Promise<Instance> => Instance.start(url, redis.url);
     const instances = [await start(), await start()];
     const confirmed: string[] = [];
     const over = new AbortController();

@@ -1,5 +1,6 @@
 import {expect} from 'chai';
 import {Locker, LockLostError, type Lock} from 'holdfast';
+import {LeaderElection} from 'holdfast/election';
 import {Redis} from 'ioredis';
 
 import {Deferred} from '../support/deferred.js';
@@ -8,19 +9,20 @@ import {compilePages} from '../docs/support/compiled-pages.js';
 import {read} from '../docs/support/pages.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
+import {at} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import {loadPackage, PACKAGES} from './support/load-package.js';
 import {MariaDb} from './support/mysql.js';
-import {Postgres} from './support/postgres.js';
+import {startPostgresWithPool} from './support/postgres.js';
 
-/** The first statement in the page that matches a pattern. */
-const statement = (pattern: RegExp): string =>
-  pattern.exec(read('docs/fencing.md'))?.[1] ?? expect.fail(`the page has no ${pattern.source}`);
+/** The first statement in a file that matches a pattern. */
+const statement = (file: string, pattern: RegExp): string =>
+  pattern.exec(read(file))?.[1] ?? expect.fail(`${file} has no ${pattern.source}`);
 
 /** The first statement of a transaction, and one that writes a row without reading it before. */
-const CLAIM = statement(/const CLAIM = `([^`]+)`/);
-const WRITE = statement(/`(update invoice [^`]+)`/);
+const CLAIM = statement('docs/examples/postgres/src/fenced.ts', /const CLAIM = `([^`]+)`/);
+const WRITE = statement('docs/fencing.md', /`(update invoice [^`]+)`/);
 
 /** A transaction, or a database outside of one. */
 interface Database {
@@ -28,7 +30,11 @@ interface Database {
 }
 
 /** The function of the page that runs a transaction. */
-type Fenced = (pool: Database, lock: Lock, work: (db: Database) => Promise<void>) => Promise<void>;
+type Fenced = (
+  pool: Database,
+  holder: Pick<Lock, 'resources' | 'fence'>,
+  work: (db: Database) => Promise<void>,
+) => Promise<void>;
 
 interface Sqlite {
   run(sql: string, values?: readonly (string | number)[]): void;
@@ -37,10 +43,10 @@ interface Sqlite {
 
 const DATABASES = {
   PostgreSQL: {
-    file: 'fenced-postgres',
+    file: 'fenced',
     resource: 'text',
     endSession: 'select pg_terminate_backend(pg_backend_pid())',
-    start: () => Postgres.start(),
+    start: startPostgresWithPool,
   },
   MariaDB: {
     file: 'fenced-mysql',
@@ -57,7 +63,7 @@ describe('the fencing recipes for databases', () => {
   let folder: string;
 
   before(async () => {
-    const blocks = codeBlocks.filter(({file}) => file.startsWith('fenced-'));
+    const blocks = codeBlocks.filter(({file}) => file.startsWith('fenced'));
     folder = await compilePages('fencing', blocks, PACKAGES);
     server = await startRedis();
     redis = new Redis(server.url);
@@ -80,7 +86,7 @@ describe('the fencing recipes for databases', () => {
 
   for (const [title, {file, resource, endSession, start}] of Object.entries(DATABASES)) {
     describe(`on ${title}`, () => {
-      let database: Postgres | MariaDb;
+      let database: {stop(): Promise<void>};
       let pool: Database;
       let fenced: Fenced;
 
@@ -139,6 +145,33 @@ describe('the fencing recipes for databases', () => {
         await fenced(pool, next, deposit);
 
         expect(await rejectionOf(fenced(pool, late, deposit))).to.be.an.instanceOf(LockLostError);
+      });
+
+      it('reject the term of a former leader', async () => {
+        const election = new LeaderElection(locker, `${title} leader`, {pauseMs: 0});
+        const holders = [];
+        for await (const {fence} of election.terms()) {
+          if (holders.push({resources: [election.name], fence}) === 2) break;
+        }
+
+        await fenced(pool, at(holders, 1), deposit);
+        const error = await rejectionOf(fenced(pool, at(holders, 0), deposit));
+
+        expect(error).to.be.an.instanceOf(LockLostError);
+        expect(await balance(pool)).to.equal(110);
+      });
+
+      it('report success only if the work was committed, although it has caught an error', async () => {
+        await using lock = await locker.acquire(`${title} caught`);
+
+        const error = await rejectionOf(
+          fenced(pool, lock, async (db) => {
+            await deposit(db);
+            await db.query('insert into account (id, balance) values (7, 0)').catch(() => {});
+          }),
+        );
+
+        expect(await balance(pool)).to.equal(error === undefined ? 110 : 100);
       });
 
       it('reject, and leave the process alive, if the database ends the session', async () => {

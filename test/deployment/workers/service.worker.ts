@@ -1,4 +1,4 @@
-// A web service that sells seats, with the database on the socket in the first argument and the Redis in the second.
+// A web service that sells seats, with the URLs of its database and its Redis as arguments.
 import {Locker, LockerClosedError} from 'holdfast';
 import {Redis} from 'ioredis';
 import {createServer} from 'node:http';
@@ -6,8 +6,8 @@ import type {AddressInfo} from 'node:net';
 
 import {connectTo} from '../../recipes/support/postgres.js';
 
-const [socket = '', url = ''] = process.argv.slice(2);
-const db = connectTo(socket);
+const [databaseUrl = '', url = ''] = process.argv.slice(2);
+const db = connectTo(databaseUrl);
 const redis = new Redis(url);
 const locker = new Locker(redis);
 

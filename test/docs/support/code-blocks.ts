@@ -1,4 +1,5 @@
 import {readdirSync} from 'node:fs';
+import {basename} from 'node:path';
 
 import {PAGES, read, ROOT} from './pages.js';
 
@@ -28,6 +29,8 @@ const blocks = [
   ...readdirSync(ROOT + EXAMPLES)
     .filter((file) => file.endsWith('.ts'))
     .map((file) => exampleOf(file)),
+  // Fencing tells its readers to copy this file.
+  exampleOf('postgres/src/fenced.ts'),
 ];
 
 /** All TypeScript and JavaScript in the pages, and the longer recipes to which they lead. */
@@ -77,8 +80,9 @@ function blocksOf(page: string): readonly Omit<CodeBlock, 'needsPackages'>[] {
   });
 }
 
-function exampleOf(file: string): Omit<CodeBlock, 'needsPackages'> {
-  return {place: EXAMPLES + file, file, code: read(EXAMPLES + file), line: 1, isRun: false};
+function exampleOf(path: string): Omit<CodeBlock, 'needsPackages'> {
+  const place = EXAMPLES + path;
+  return {place, file: basename(path), code: read(place), line: 1, isRun: false};
 }
 
 /** The lines that a block prints, according to the comments behind its `console.log` calls. */

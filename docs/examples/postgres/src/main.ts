@@ -1,0 +1,63 @@
+// Starts the parts of the service, and stops them on SIGTERM or Ctrl+C.
+import {Locker} from 'holdfast';
+import {LeaderElection} from 'holdfast/election';
+import {Redis} from 'ioredis';
+import {once} from 'node:events';
+
+import {connectToDatabase, createTables} from './database.js';
+import {createHttpServer} from './http.js';
+import {numberInvoicesAsLeader} from './invoices.js';
+import {logError} from './log.js';
+import {createSellSeat} from './seats.js';
+import {prepareStop} from './stop-server.js';
+
+// How long running work may take after SIGTERM. Keep this time longer than `timeoutMs` plus
+// `maxHoldMs` in seats.ts, and shorter than the time after which your platform kills the process.
+const SHUTDOWN_MS = 25_000;
+
+// Shorter than the default of 10 s, so that a pause of a few seconds is enough to lose a lock.
+const TTL_MS = 2000;
+
+const port = Number(process.env['PORT'] ?? 3000);
+
+const redis = new Redis(process.env['REDIS_URL'] ?? 'redis://localhost:6379');
+redis.on('error', (error) => console.error(`Redis: ${error.message || 'no connection'}`));
+const locker = new Locker(redis, {ttlMs: TTL_MS});
+// Work that hangs throws nothing, so this event can be the only sign of it.
+locker.on('lost', ({error}) => console.error(error.message));
+
+const pool = connectToDatabase();
+await createTables(locker, pool);
+
+const election = new LeaderElection(locker, 'invoices', {
+  // Without `onError`, one failed query would take this process out of the election for good.
+  onError: (error) => logError('Numbering invoices', error),
+  // After an error, such as a database that is down, the candidate tries again after this time.
+  pauseMs: 1000,
+});
+
+const server = createHttpServer(createSellSeat(locker, pool), election);
+const stopServer = prepareStop(server);
+await once(server.listen(port), 'listening');
+
+numberInvoicesAsLeader(election, pool).catch((error: unknown) => {
+  // No retry can help, for example because the user of Redis lacks a permission.
+  logError('The election', error);
+  process.exitCode = 1;
+  return shutDown();
+});
+
+async function shutDown(): Promise<void> {
+  // A signal can arrive twice, for example from the terminal and from npm.
+  if (!server.listening) return;
+  const deadline = Date.now() + SHUTDOWN_MS;
+  await stopServer(SHUTDOWN_MS);
+  await locker.close({waitMs: Math.max(1000, deadline - Date.now())});
+  redis.disconnect();
+  await pool.end();
+  console.log('Stopped');
+}
+
+for (const name of ['SIGTERM', 'SIGINT']) process.on(name, () => void shutDown());
+
+console.log(`Process ${process.pid} listens on port ${port}`);
