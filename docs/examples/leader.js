@@ -19,7 +19,8 @@ async function campaign() {
   process.once('disconnect', () => process.exit());
   for await (const term of new LeaderElection(locker, election).terms()) {
     process.send({fence: term.fence});
-    await once(term.signal, 'abort');
+    // `once` would wait for ever if the term had ended already.
+    if (!term.signal.aborted) await once(term.signal, 'abort');
   }
 }
 

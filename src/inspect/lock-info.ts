@@ -19,7 +19,7 @@ export interface Holder {
 
 /** A reader of a shared lock, a holder of permits, or a waiter. */
 export interface Reader extends Holder {
-  /** The random string by which Redis knows this reader. */
+  /** The string by which Redis knows this reader. */
   readonly token: string;
   /** How many permits of a semaphore it holds. The field is missing if that is one permit. */
   readonly permits?: number;
@@ -33,7 +33,7 @@ export interface LockInfo {
   readonly holder?: Holder;
   /** Who shares the lock; missing unless it is held in shared mode. */
   readonly readers?: readonly Reader[];
-  /** The holder's random string in Redis. */
+  /** The string by which Redis knows the holder. */
   readonly token?: string;
   /** The last fencing token; missing when the holder uses another library. */
   readonly fence?: number;

@@ -17,7 +17,7 @@ export class Lock {
   constructor(
     readonly redlock: LockOwner,
     readonly resources: string[],
-    /** The owner's random string in Redis. */
+    /** The string by which Redis knows the owner. */
     readonly value: string,
     readonly attempts: readonly Promise<ExecutionStats>[],
     expiration: number,

@@ -69,10 +69,12 @@ const STEPS: Readonly<Record<string, Step>> = {
     expect(other.lines).to.deep.equal(shownOutput('print'));
   },
 
-  async 'finishes the document on Ctrl+C, and releases the lock'(node, redis) {
+  async 'finishes the document although Ctrl+C comes twice, and releases the lock'(node, redis) {
     const first = node('worker.mjs');
     await printed(first, 'Page 1');
     const token = await redis.get(KEY);
+    first.child.kill('SIGINT');
+    await printed(first, 'Page 2');
     first.child.kill('SIGINT');
     const second = node('worker.mjs');
 

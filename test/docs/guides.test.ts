@@ -1,5 +1,6 @@
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
+import {LeaderElection} from 'holdfast/election';
 import {Redis} from 'ioredis';
 import {AsyncResource} from 'node:async_hooks';
 import {mock} from 'node:test';
@@ -18,10 +19,24 @@ type RenderThumbnail = (
 ) => Promise<string>;
 type RunJob = <T>(locker: Locker, work: () => Promise<T>) => Promise<T | undefined>;
 
-/** Gives a block a `rebuildIndex` that needs no I/O, which a loop without a pause would never leave. */
+type ConsumeAsLeader = (
+  election: LeaderElection,
+  start: () => Promise<{stop(): Promise<void>}>,
+) => Promise<void>;
+
+/**
+ * Gives a block a `rebuildIndex`. By default that function needs no I/O, so a loop without a pause
+ * would never leave it. With the variable LAST_SIGNAL, it goes on until that signal comes.
+ */
 const withWork = (block: CodeBlock): CodeBlock => ({
   ...block,
-  code: `${block.code}\nasync function rebuildIndex() { console.log('rebuilt'); }`,
+  code: `${block.code}
+    async function rebuildIndex() {
+      const last = process.env.LAST_SIGNAL;
+      const ended = last && new Promise((resolve) => process.once(last, resolve));
+      console.log('rebuilt');
+      await ended;
+    }`,
 });
 
 describe('the advice in the guides', () => {
@@ -32,7 +47,9 @@ describe('the advice in the guides', () => {
 
   before(async () => {
     const blocks = codeBlocks.filter(({file}) =>
-      ['indexer.ts', 'keep-result.ts', 'two-clicks.ts', 'unlocked.ts'].includes(file),
+      ['consumer.ts', 'indexer.ts', 'keep-result.ts', 'two-clicks.ts', 'unlocked.ts'].includes(
+        file,
+      ),
     );
     folder = await transpilePages(
       'guides',
@@ -64,6 +81,45 @@ describe('the advice in the guides', () => {
 
     expect(await leader.exit).to.equal(0);
     await until(() => standby.lines.length > 0, 20_000);
+  });
+
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+    it(`lets a leader finish its work although ${signal} comes twice`, async () => {
+      await using own = await startRedis();
+      const leader = programs.run('indexer', {
+        ...environmentOf([own]),
+        LAST_SIGNAL: 'SIGUSR2',
+        NODE_OPTIONS: `--import=data:text/javascript,process.once('${signal}',()=>console.log('signal'))`,
+      });
+      await until(() => leader.lines.includes('rebuilt'), 20_000);
+
+      leader.child.kill(signal);
+      await until(() => leader.lines.includes('signal'), 20_000);
+      leader.child.kill(signal);
+      leader.child.kill('SIGUSR2');
+
+      expect(await leader.exit).to.equal(0);
+    });
+  }
+
+  it('stops a consumer whose term has ended while it started', async () => {
+    const {consumeAsLeader} = (await import(`${folder}consumer.js`)) as {
+      consumeAsLeader: ConsumeAsLeader;
+    };
+    const locker = new Locker(redis);
+    const election = new LeaderElection(locker, 'consumer');
+    let consumers = 0;
+
+    const campaign = consumeAsLeader(election, async () => {
+      consumers += 1;
+      await locker.forceRelease('consumer');
+      await until(() => !election.isLeader);
+      return {stop: async () => void (consumers -= 1)};
+    });
+    await until(() => consumers === 1);
+
+    await until(() => consumers === 0).finally(() => locker.close({waitMs: 0}));
+    await campaign;
   });
 
   it('tests two clicks without a Redis server', async () => {

@@ -50,6 +50,7 @@ describe('the example of a whole service, in trouble,', function () {
 
     expect(await service.request('/invoices/42/remind')).to.equal('409 the invoice is busy');
     expect(await hanging).to.equal('503 try again');
+    await service.npm.printed(/^Lost the lock on "invoice:42"/);
     expect(await service.request('/invoices/42/remind')).to.equal('200 reminded');
   });
 

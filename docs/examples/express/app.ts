@@ -3,14 +3,21 @@ import {HoldfastError, LockTimeoutError, type Locker} from 'holdfast';
 
 import {isPaid, pay} from './invoices.js';
 
+// The id becomes a part of a lock's name, so each invoice has only one spelling: no "042".
+const ID = /^[1-9]\d{0,17}$/;
+
+// After `maxHoldMs`, `lock.signal` aborts, so that a payment that hangs cannot block its invoice.
+const LOCK_OPTIONS = {timeoutMs: 10_000, maxHoldMs: 20_000};
+
 export function createApp(locker: Locker): Express {
   const app = express();
   app.post('/invoices/:id/pay', ({params: {id}}, response, next) => {
+    if (!ID.test(id)) return next();
     locker
-      .using(`invoice:${id}`, {timeoutMs: 10_000}, async (lock) => {
+      .using(`invoice:${id}`, LOCK_OPTIONS, async (lock) => {
         if (await isPaid(id, lock.signal)) return;
         lock.assertHeld();
-        await pay(id);
+        await pay(id, lock.signal);
       })
       // Express 4 does not catch the rejection of an async handler.
       .then(() => response.json({paid: id}), next);

@@ -5,21 +5,27 @@ import {isPaid, pay} from './invoices.js';
 
 type PayRequest = FastifyRequest<{Params: {id: string}}>;
 
+// The id becomes a part of a lock's name, so each invoice has only one spelling: no "042".
+const ROUTE = '/invoices/:id(^[1-9]\\d{0,17}$)/pay';
+
+// After `maxHoldMs`, `lock.signal` aborts, so that a payment that hangs cannot block its invoice.
+const LOCK_OPTIONS = {timeoutMs: 10_000, maxHoldMs: 20_000};
+
 export function createApp(locker: Locker): FastifyInstance {
   const app = fastify({logger: {level: 'warn'}});
   app.post(
-    '/invoices/:id/pay',
+    ROUTE,
     locker.wrap(
       ({params: {id}}: PayRequest) => `invoice:${id}`,
       async ({params: {id}}: PayRequest) => {
         const lock = locker.current(`invoice:${id}`)!;
         if (!(await isPaid(id, lock.signal))) {
           lock.assertHeld();
-          await pay(id);
+          await pay(id, lock.signal);
         }
         return {paid: id};
       },
-      {timeoutMs: 10_000},
+      LOCK_OPTIONS,
     ),
   );
   app.setErrorHandler((error, request, reply) => {

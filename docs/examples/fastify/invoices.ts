@@ -11,9 +11,9 @@ export async function isPaid(id: string, signal: AbortSignal): Promise<boolean> 
   return existsSync(markOf(id));
 }
 
-/** Call your provider with an idempotency key, and then record that the invoice is paid. */
-export async function pay(id: string): Promise<void> {
+/** Call your provider with an idempotency key and `signal`, and then record the payment. */
+export async function pay(id: string, signal: AbortSignal): Promise<void> {
   console.log(`charging invoice ${id}`);
-  await sleep(3000);
+  await sleep(3000, undefined, {signal});
   await mkdir(markOf(id), {recursive: true});
 }

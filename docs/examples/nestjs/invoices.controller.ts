@@ -1,7 +1,28 @@
-import {Controller, Inject, Param, Post} from '@nestjs/common';
+import {
+  Controller,
+  Inject,
+  NotFoundException,
+  Param,
+  Post,
+  type PipeTransform,
+} from '@nestjs/common';
 import {locked, Locker} from 'holdfast';
 
 import {isPaid, pay} from './invoices.js';
+
+// The id becomes a part of a lock's name, so each invoice has only one spelling: no "042".
+const ID = /^[1-9]\d{0,17}$/;
+
+// After `maxHoldMs`, `lock.signal` aborts, so that a payment that hangs cannot block its invoice.
+const LOCK_OPTIONS = {timeoutMs: 10_000, maxHoldMs: 20_000};
+
+/** A pipe runs before the method, and so before `locked` makes a name of the id. */
+const invoiceId: PipeTransform<string, string> = {
+  transform(id) {
+    if (!ID.test(id)) throw new NotFoundException();
+    return id;
+  },
+};
 
 @Controller('invoices')
 export class InvoicesController {
@@ -11,13 +32,13 @@ export class InvoicesController {
   @locked(
     (controller: InvoicesController) => controller.locker, // where the locker is
     (id: string) => `invoice:${id}`, // the name of the lock
-    {timeoutMs: 10_000},
+    LOCK_OPTIONS,
   )
-  async pay(@Param('id') id: string): Promise<{paid: string}> {
+  async pay(@Param('id', invoiceId) id: string): Promise<{paid: string}> {
     const lock = this.locker.current(`invoice:${id}`)!;
     if (!(await isPaid(id, lock.signal))) {
       lock.assertHeld();
-      await pay(id);
+      await pay(id, lock.signal);
     }
     return {paid: id};
   }

@@ -12,6 +12,7 @@ const app = await NestFactory.create(AppModule);
 // Without this call, SIGTERM ends the process at once, and skips `onApplicationShutdown`.
 app.enableShutdownHooks();
 const startClosingIdle = prepareClosingIdle(app.getHttpServer());
+// NestJS ignores repeated signals, and at the end sends the signal again to end the process.
 process.once('SIGTERM', startClosingIdle).once('SIGINT', startClosingIdle);
 
 const port = Number(process.env.PORT ?? 3000);

@@ -72,7 +72,8 @@ export function compilePages(
   blocks: readonly CodeBlock[],
   modules?: string,
 ): Promise<string> {
-  return build(folder, blocks, {}, modules);
+  // TypeORM has the older kind of decorators.
+  return build(folder, blocks, {experimentalDecorators: modules !== undefined}, modules);
 }
 
 /** Like {@link compilePages}, but faster, because it leaves the check of the types to code.test.ts. */

@@ -134,6 +134,22 @@ export function describePayments(title: string, {folder, versions, exit = 0}: Fr
         expect(await shop.npm.exit).to.equal(exit);
       });
 
+      together('knows no second spelling of an id, which would have another lock', async () => {
+        const shop = await start();
+        await Promise.all(['016', '16.0', '+16'].map((id) => finish(id)));
+
+        const responses = await Promise.all(['016', '16.0', '+16'].map((id) => click(shop, id)));
+
+        expect(responses.map(({status}) => status)).to.deep.equal([404, 404, 404]);
+      });
+
+      together('cancels a payment that hangs, and frees its invoice', async () => {
+        const shop = await start({HANGS: ''});
+
+        expect((await click(shop, '17')).status).to.equal(503);
+        expect(await redis.exists('lock:invoice:17')).to.equal(0);
+      });
+
       together('serves a request that waits for its lock when SIGTERM arrives', async () => {
         const shop = await start();
         const held = await locker.acquire('invoice:14');
@@ -203,20 +219,24 @@ export function describePayments(title: string, {folder, versions, exit = 0}: Fr
         expect(await logOf('9')).to.deep.equal(['charge', 'paid']);
       });
 
-      together('keeps the lock after SIGTERM for a payment whose client has gone', async () => {
-        const shop = await start();
-        await clickAndLeave(shop, '13');
+      together(
+        'keeps the lock after a repeated SIGTERM for a payment whose client has gone',
+        async () => {
+          const shop = await start();
+          await clickAndLeave(shop, '13');
 
-        await shop.terminate();
-        // A single try would come before the server has begun to close its locker.
-        const refusal = await rejectionOf(locker.acquire('invoice:13', {timeoutMs: 2000}));
-        await finish('13');
+          await shop.terminate();
+          shop.npm.signal('SIGTERM');
+          // A single try would come before the server has begun to close its locker.
+          const refusal = await rejectionOf(locker.acquire('invoice:13', {timeoutMs: 2000}));
+          await finish('13');
 
-        expect(refusal).to.be.an.instanceOf(LockTimeoutError);
-        expect(await shop.npm.exit).to.equal(exit);
-        expect(await logOf('13')).to.deep.equal(['charge', 'paid']);
-        expect(await redis.exists('lock:invoice:13')).to.equal(0);
-      });
+          expect(refusal).to.be.an.instanceOf(LockTimeoutError);
+          expect(await shop.npm.exit).to.equal(exit);
+          expect(await logOf('13')).to.deep.equal(['charge', 'paid']);
+          expect(await redis.exists('lock:invoice:13')).to.equal(0);
+        },
+      );
 
       together('ends a payment whose lock was lost, and does not repeat it', async () => {
         const shop = await start();

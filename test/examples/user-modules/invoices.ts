@@ -10,8 +10,9 @@ export async function isPaid(id: string, signal: AbortSignal): Promise<boolean> 
   return log.includes('paid');
 }
 
-export async function pay(id: string): Promise<void> {
+export async function pay(id: string, signal: AbortSignal): Promise<void> {
   await appendFile(`log-${id}`, 'charge\n');
+  if (process.env['HANGS'] !== undefined) await sleep(600_000, undefined, {signal});
   while (!existsSync(`finish-${id}`)) await sleep(20);
   await appendFile(`log-${id}`, 'paid\n');
 }
