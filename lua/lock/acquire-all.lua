@@ -51,7 +51,9 @@ local function acquireAll()
   for i = 1, #KEYS, 2 do
     local lock, counter = KEYS[i], KEYS[i + 1]
     redis.call('SET', counter, string.format('%.0f', fence), 'PX', counterTtlMs)
-    redis.call('SET', lock, token, 'PX', ttlMs)
+    -- A late copy of this request finds its own token, which the holder may have extended.
+    local isCopy = redis.call('GET', lock) == token
+    if isCopy then prolong(lock, ttlMs) else redis.call('SET', lock, token, 'PX', ttlMs) end
   end
   return fence
 end

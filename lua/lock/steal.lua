@@ -6,7 +6,7 @@
 -- ARGV[3..n]  for each lock: the new token, and how many fencing tokens to issue
 -- Returns     for each lock: its last fencing token, or an error
 --
--- @include is-error protocol/token protocol/notification fence/next-fence
+-- @include is-error prolong protocol/token protocol/notification fence/next-fence
 local ttlMs, counterTtlMs = ARGV[1], ARGV[2]
 
 local function holdersOf(readers, owner)
@@ -20,13 +20,16 @@ local function steal(lock, counter, readers, token, holders)
   local thiefFence = nextFence(counter, holders, counterTtlMs)
   if isError(thiefFence) then return thiefFence end
 
+  -- A late copy of this request finds its own token, which the thief may have extended.
+  if owner == token then
+    prolong(lock, ttlMs)
+    return thiefFence
+  end
+
   local victims = holdersOf(readers, owner)
   redis.call('SET', lock, token, 'PX', ttlMs)
   redis.call('DEL', readers)
-  for _, victim in ipairs(victims) do
-    -- The thief finds its own token if the client has sent the request twice.
-    if victim ~= token then notifyStolen(victim) end
-  end
+  for _, victim in ipairs(victims) do notifyStolen(victim) end
   return thiefFence
 end
 

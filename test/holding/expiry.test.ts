@@ -1,5 +1,5 @@
 import {expect} from 'chai';
-import {Locker, LockLostError} from 'holdfast';
+import {Locker, LockLostError, type Lock} from 'holdfast';
 import {setTimeout as pass} from 'node:timers/promises';
 
 import {rejectionOf} from '../support/rejection.js';
@@ -83,6 +83,35 @@ describe('a lock', () => {
     for (const ms of await ttlsOf(keyOf(name))) expect(ms).to.be.within(30_000, 60_000);
     expect(lock.remainingMs).to.be.above(30_000);
   });
+
+  const SHORT = {ttlMs: 5000, keepAlive: false};
+  for (const [call, take] of Object.entries<(locker: Locker, name: string) => Promise<Lock>>({
+    acquire: (locker, name) => locker.acquire(name, SHORT),
+    'acquire of several names': (locker, name) => locker.acquire([name, newName()], SHORT),
+    adopt: async (locker, name) =>
+      locker.adopt(await (await one.acquire(name)).detach(5000), SHORT),
+    steal: (locker, name) => locker.steal(name, SHORT),
+  })) {
+    it(`keeps a long extension if a copy of the request of ${call} arrives late`, async () => {
+      const name = newName();
+      const redis = nodes.direct[0]!;
+      const sent: (() => Promise<unknown>)[] = [];
+      await using recording = new Locker({
+        send(command, args) {
+          const send = () => redis.call(command, ...args);
+          sent.push(send);
+          return send();
+        },
+      });
+      await using lock = await take(recording, name);
+      const copies = [...sent];
+
+      await lock.extend(60_000);
+      await Promise.allSettled(copies.map((send) => send()));
+
+      expect(await redis.pttl(keyOf(name))).to.be.above(30_000);
+    });
+  }
 
   it('refuses an invalid TTL in extend, and remains held', async () => {
     const lock = await one.acquire(newName());
