@@ -70,6 +70,8 @@ describe('calls of one turn of the event loop', () => {
     const [used, far] = [newName(), 2 ** 52];
     await direct[0]?.set(fenceKeyOf(used), far, 'PX', 5000);
     const names = [newName(), newName(), used, newName(), newName()];
+    // A locker sends batches only after its first calls have shown that there is no proxy.
+    await Promise.all([newName(), newName()].map((name) => lockers.one.using(name, () => {})));
 
     const fences = await Promise.all(
       names.map((name) => lockers.one.using(name, ({fence}) => fence)),

@@ -42,6 +42,21 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     file: 'waiting/long-queue.test.js',
     test: 'serves a waiter last that has lost its place and come back',
   },
+  'a batch of releases does not compare the tokens': {
+    changes: [[SCRIPTS, 'if owners[i] ~= ARGV[i] then return nil end', '']],
+    file: 'acquire/same-turn.test.js',
+    test: 'keeps a lock that somebody else has taken, between locks that are released',
+  },
+  'a batch of releases does not look for waiters': {
+    changes: [[SCRIPTS, "if redis.call('EXISTS', unpack(queueKeys)) > 0 then return nil end", '']],
+    file: 'acquire/same-turn.test.js',
+    test: 'passes a lock on to its waiter, between locks that nobody waits for',
+  },
+  'a batch starts a fencing counter again that exists': {
+    changes: [[SCRIPTS, "firstFence, 'PX', ttlMs, 'NX')", "firstFence, 'PX', ttlMs)"]],
+    file: 'acquire/same-turn.test.js',
+    test: 'counts on from the fencing counter of a name between new names',
+  },
   'work that has lost its lock offers its result after `forget`': {
     changes: [['once/group.js', 'outcome.isForgotten !== true', 'true']],
     file: 'once/followers.test.js',
