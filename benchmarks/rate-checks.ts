@@ -53,7 +53,7 @@ export const rateChecks: Row = {
     ]) {
       await run.takeTurns(1, subjects, async (subject) => {
         if (before !== undefined) await check(subject, before);
-        await check(subject, {...checks, count: before === undefined ? warmUp : count});
+        await check(subject, {...checks, count: warmUp});
       });
       await run.takeTurns(run.isQuick ? 1 : 11, subjects, async (subject) => {
         const redisUsBefore = await servers.cpuUs();
