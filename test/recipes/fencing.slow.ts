@@ -14,7 +14,7 @@ import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import {loadPackage, PACKAGES} from './support/load-package.js';
 import {MariaDb} from './support/mysql.js';
-import {startPostgresWithPool} from './support/postgres.js';
+import {connectTo, startPostgresWithPool} from './support/postgres.js';
 
 /** The first statement in a file that matches a pattern. */
 const statement = (file: string, pattern: RegExp): string =>
@@ -205,6 +205,34 @@ describe('the fencing recipes for databases', () => {
       });
     });
   }
+
+  it('commit nothing of a transaction on PostgreSQL whose rollback has timed out', async () => {
+    const {fenced} = (await import(`${folder}fenced.js`)) as {fenced: Fenced};
+    const database = await startPostgresWithPool();
+    const impatient = connectTo(database.url, {max: 1, query_timeout: 1000});
+    const migration = connectTo(database.url, {max: 1});
+    try {
+      await migration.query(`create table fences (resource text primary key, largest bigint);
+        create table debits (cents integer); create table credits (cents integer)`);
+      await migration.query('begin; lock credits');
+      await using lock = await locker.acquire('transfer');
+
+      const error = await rejectionOf(
+        fenced(impatient, lock, async (db) => {
+          await db.query('insert into debits values (30)');
+          await db.query('insert into credits values (30)');
+        }),
+      );
+      await migration.query('commit');
+      await fenced(impatient, lock, async () => {});
+
+      expect(String(error)).to.include('timeout');
+      expect((await migration.query('select * from debits')).rows).to.deep.equal([]);
+    } finally {
+      await Promise.all([impatient.end(), migration.end()]);
+      await database.stop();
+    }
+  });
 
   it('write no row for an older fencing token on SQLite', async () => {
     const initSqlJs = loadPackage('sql.js') as () => Promise<{Database: new () => Sqlite}>;

@@ -10,9 +10,9 @@ interface Pool {
   end(): Promise<void>;
 }
 
-export function connectTo(connectionString: string): Pool {
+export function connectTo(connectionString: string, options: object = {}): Pool {
   const {Pool: Class} = loadPackage('pg') as {Pool: new (options: object) => Pool};
-  return new Class({connectionString});
+  return new Class({connectionString, ...options});
 }
 
 /** A PostgreSQL server with a pool that is connected to it. */

@@ -30,6 +30,7 @@ export async function fenced<T>(
   // Without a listener, a session that PostgreSQL ends would end this process too. The next query
   // fails all the same.
   db.on('error', ignore);
+  let mayBeOpen = false;
   try {
     await db.query('begin');
     await claim(db, holder);
@@ -39,10 +40,11 @@ export async function fenced<T>(
     if (command !== 'COMMIT') throw new Error('A query has failed, so nothing was committed');
     return result;
   } catch (error) {
-    await db.query('rollback').catch(ignore);
+    await db.query('rollback').catch(() => (mayBeOpen = true));
     throw error;
   } finally {
-    db.off('error', ignore).release();
+    // `release(true)` closes the connection. Its next user would commit an open transaction.
+    db.off('error', ignore).release(mayBeOpen);
   }
 }
 
