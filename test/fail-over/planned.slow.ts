@@ -9,6 +9,7 @@ import {SENTINEL_NAME} from '../clients/support/place.js';
 import {at} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
+import {until} from '../support/until.js';
 import {expectUnharmed, failOverUnderLoad} from './support/clients-under-load.js';
 import {expectComplete, NO_RISK} from './support/counter.js';
 import {startClusterGroup} from './support/group.js';
@@ -81,6 +82,28 @@ describe('a client whose locker was closed in a fail-over, and that has missed t
     redis.disconnect();
 
     expect(owners).to.deep.equal(clients.map(() => true));
+  });
+
+  it('gets no second lock from the former master if the sentinels are far', async () => {
+    await using group = await PlannedGroup.start(1);
+    await using connected = await connectThroughProxies(group);
+    const first = new Locker(connected.client);
+    await first.using('first', () => pass(200));
+    await group.promote();
+    await first.close();
+    await pass(11_000);
+
+    for (const proxy of connected.proxies) proxy.delay(150);
+    const redis = new Redis(await group.promote());
+    await redis.set('lock:invoice', 'somebody else').finally(() => redis.disconnect());
+    await until(
+      () => `${connected.client.getMasterNode()?.port}` === `${redis.options.port}`,
+      8000,
+    );
+    await using locker = new Locker(connected.client);
+    const lock = await locker.acquire('invoice', {timeoutMs: 2500}).catch(() => null);
+
+    expect(lock?.isHeld).to.not.equal(true);
   });
 });
 

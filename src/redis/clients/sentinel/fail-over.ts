@@ -135,6 +135,8 @@ export class FailOver {
       this.#proof = {id: connection.id, side: isOld ? 'old' : 'unknown'};
     }
     this.#isPromoted ||= !isOnlySelected;
+    // A sentinel forgets the `run_id` for up to 10 s when it switches, so the question cannot wait.
+    if (this.#addresses === undefined) this.#runIdOfNewMaster().catch(() => {});
   }
 
   /** Looks at the client's connection, and ends it if it leads to the former master. */
@@ -155,12 +157,16 @@ export class FailOver {
    * or the sentinels keep it secret. Rejects if a connection fails, or the sentinels are too late.
    */
   async isNewMaster(server: Sender): Promise<boolean | undefined> {
-    const expected = await (this.#runId ??= this.#askForRunId());
+    const expected = await this.#runIdOfNewMaster();
     const actual = expected === undefined ? undefined : await runIdOf(server);
     if (actual !== undefined) return actual === expected;
     this.#isRunIdSecret = true;
     warnOfSecretRunId();
     return undefined;
+  }
+
+  #runIdOfNewMaster(): Promise<string | undefined> {
+    return (this.#runId ??= this.#askForRunId());
   }
 
   async #askForRunId(): Promise<string | undefined> {
