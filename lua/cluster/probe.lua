@@ -1,5 +1,6 @@
 -- Write, read or delete a marker, to find out whether a proxy sends scripts with different first
--- keys to the same server. The marker is a hash, so that it is never taken for a lock.
+-- keys to the same server. The marker is a hash, so that it is never taken for a lock. The
+-- action 'read' also serves to test a connection, with any key as the marker.
 --
 -- KEYS[1]  the key by which a proxy chooses the server; it is not touched
 -- KEYS[2]  the marker

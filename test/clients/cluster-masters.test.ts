@@ -4,11 +4,14 @@ import {expect} from 'chai';
 
 import {rejectionOf} from '../support/rejection.js';
 
-/** A server whose reply to `CLUSTER NODES` has these lines of ID, address, flags and slots. */
+/** A server whose reply to `CLUSTER NODES` has these lines of ID, address, flags, slots and master. */
 const serverWith = (...lines: readonly (readonly string[])[]): Sender => ({
   send: async () =>
     lines
-      .map(([id, address, flags, slots = '']) => `${id} ${address}@1 ${flags} - 0 0 1 up ${slots}`)
+      .map(
+        ([id, address, flags, slots = '', master = '-']) =>
+          `${id} ${address}@1 ${flags} ${master} 0 0 1 up ${slots}`,
+      )
       .join('\n'),
 });
 
@@ -23,6 +26,15 @@ describe('the masters that a scan visits', () => {
     const former = serverWith(['a', 'old:1', 'myself,master'], ['b', 'new:1', 'master', '0-16383']);
 
     expect(String(await rejectionOf(withoutRefresh(former)))).to.include('master new:1');
+  });
+
+  it('can be a former master that follows a successor which the client cannot find', async () => {
+    const former = serverWith(
+      ['a', 'old:1', 'myself,slave', '', 'b'],
+      ['b', 'new:1', 'master', '0-16383'],
+    );
+
+    expect(await withoutRefresh(former)).to.deep.equal([former]);
   });
 
   it('are complete if the other shards are behind the same address', async () => {

@@ -16,6 +16,8 @@ interface ListedServer {
   readonly id: string;
   readonly address: string;
   readonly isMyself: boolean;
+  /** The ID of the master that this server replicates, or `-`. */
+  readonly masterId: string;
   readonly hasSlots: boolean;
 }
 
@@ -30,26 +32,34 @@ export async function allMasters(
   refresh: () => Promise<unknown>,
 ): Promise<readonly Sender[]> {
   let masters = await known();
-  let missing = await missingMasters(masters);
+  let lists = await Promise.all(masters.map(serversKnownTo));
   for (const pauseMs of REFRESH_PAUSES_MS) {
-    if (missing.flat().length === 0) return masters;
+    if (missingMasters(lists, ({id}) => [id]).flat().length === 0) return masters;
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
     await refresh();
     masters = await known();
-    missing = await missingMasters(masters);
+    lists = await Promise.all(masters.map(serversKnownTo));
   }
+  // If the client cannot find a successor, the former master has the keys too, as its replica.
+  const missing = missingMasters(lists, ({id, masterId}) => [id, masterId]);
   // The servers can disagree for a while, so a master is only missing if all of them say so.
   const certain = missing[0]?.find((address) => missing.every((each) => each.includes(address)));
   if (certain === undefined) return masters;
   throw new Error(`the client has not found the master ${certain}`);
 }
 
-/** Resolves, for each of the masters, to the addresses of the further masters that it names. */
-async function missingMasters(masters: readonly Sender[]): Promise<readonly string[][]> {
-  const lists = await Promise.all(masters.map((master) => serversKnownTo(master)));
-  const reachedIds = new Set(lists.map((list) => list.find(({isMyself}) => isMyself)?.id));
+/**
+ * Returns, for the list of each reached server, the addresses of the further masters in it.
+ * `standsFor` returns the IDs of the masters whose keys a reached server has.
+ */
+function missingMasters(
+  lists: readonly (readonly ListedServer[])[],
+  standsFor: (server: ListedServer) => readonly string[],
+): readonly string[][] {
+  const servers = lists.flat().filter(({isMyself}) => isMyself);
   // Nothing can be concluded if a server refuses the question, or does not say which one it is.
-  if (reachedIds.has(undefined)) return [];
+  if (servers.length < lists.length) return [];
+  const reachedIds = new Set(servers.flatMap(standsFor));
   return lists.map((list) => {
     // A proxy can have several shards behind one address.
     const reached = new Set(list.filter(({id}) => reachedIds.has(id)).map(({address}) => address));
@@ -66,10 +76,11 @@ async function serversKnownTo(master: Sender): Promise<readonly ListedServer[]> 
   return String(reply)
     .split('\n')
     .map((line) => line.split(' '))
-    .map(([id = '', address = '', flags = '', , , , , , slot = '']) => ({
+    .map(([id = '', address = '', flags = '', masterId = '', , , , , slot = '']) => ({
       id,
       address: address.replace(/@.*/, ''),
       isMyself: flags.includes('myself'),
+      masterId,
       // A slot in brackets is only on its way to or from that server.
       hasSlots: /^\d/.test(slot),
     }));

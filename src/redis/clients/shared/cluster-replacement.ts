@@ -5,11 +5,12 @@
 //
 //   the follower  takes the commands whose keys are not at this master any more, because a slot has
 //                 moved, or because the master has a successor that the application does not know
-//   a scanner     serves one scan. It is always new, because an idle client misses fail-overs.
+//   a scanner     serves a scan, as cluster-scanners.ts describes
 
 import {within} from '../../../common/within.js';
 import {explain} from '../../errors/explain.js';
 import type {Master, OwnConnection, Replacement, Sender} from '../client.js';
+import {ClusterScanners, type OwnCluster} from './cluster-scanners.js';
 import {firstKeyOf} from './key-arguments.js';
 import {reachMasterOf, roleOf} from './role.js';
 
@@ -22,12 +23,10 @@ const REDIRECTIONS: ReadonlySet<string | undefined> = new Set(['MOVED', 'ASK']);
  */
 const SILENT_LOGIN_MS = 250;
 
-const INFO_SCRIPT = "return redis.call('INFO', ARGV[1])";
+/** How long a follower waits at least for the master that it has found. */
+const SILENT_MASTER_MS = 1000;
 
-/** A Cluster client of our own. */
-export interface OwnCluster extends Replacement {
-  masters(): Promise<readonly Sender[]>;
-}
+const INFO_SCRIPT = "return redis.call('INFO', ARGV[1])";
 
 /** What the adapter of a Cluster client provides. */
 export interface ClusterAccess {
@@ -44,7 +43,7 @@ export class ClusterReplacement implements Replacement {
   readonly #access: ClusterAccess;
   readonly #key: string;
   readonly #master: Master | undefined;
-  readonly #scanners = new Set<OwnCluster>();
+  readonly #scanners = new ClusterScanners(() => this.#openCluster());
   /** Undefined if the master is unknown or has a successor. The follower then takes all commands. */
   #direct: OwnConnection | undefined;
   #follower: OwnCluster | undefined;
@@ -84,23 +83,15 @@ export class ClusterReplacement implements Replacement {
     });
   }
 
-  async masters(scanEnded: AbortSignal): Promise<readonly Sender[]> {
-    scanEnded.throwIfAborted();
-    const scanner = this.#openCluster();
-    this.#scanners.add(scanner);
-    scanEnded.addEventListener('abort', () => {
-      if (this.#scanners.delete(scanner)) scanner.close();
-    });
-    await scanner.ready;
-    return scanner.masters();
+  masters(scanEnded: AbortSignal): Promise<readonly Sender[]> {
+    return this.#scanners.masters(scanEnded);
   }
 
   close(): void {
     this.#isClosed = true;
     this.#direct?.close();
     this.#closeFollower();
-    for (const scanner of this.#scanners) scanner.close();
-    this.#scanners.clear();
+    this.#scanners.close();
   }
 
   async #connectTo(master: Master, onProgress: () => void): Promise<void> {
@@ -122,18 +113,32 @@ export class ClusterReplacement implements Replacement {
 
   /** Keeps whichever of the two connections reaches a master first. */
   async #raceWithFollower(direct: OwnConnection): Promise<void> {
-    const following = this.#connectFollower().then((follower) =>
-      reachMasterOf(follower, this.#key),
-    );
     const isDirectFirst = await Promise.any([
       direct.ready.then(() => true),
-      following.then(() => false),
+      this.#reachWithFollower().then(() => false),
     ]).catch(({errors}: AggregateError) => Promise.reject(errors[0]));
     if (isDirectFirst) {
       this.#closeFollower();
     } else {
       direct.close();
       this.#direct = undefined;
+    }
+  }
+
+  /** A follower that waits for a master which hangs never learns of a successor, so it is replaced. */
+  async #reachWithFollower(): Promise<void> {
+    for (;;) {
+      const openedAt = performance.now();
+      const follower = await this.#connectFollower();
+      // The login at the master takes about as long as the first one, which matters if both are far.
+      const waitMs = Math.max(SILENT_MASTER_MS, 2 * (performance.now() - openedAt));
+      const reaching = reachMasterOf(follower, this.#key);
+      const isSilent = await within(waitMs, Promise.allSettled([reaching])).then(
+        () => false,
+        () => true,
+      );
+      if (!isSilent || follower !== this.#follower) return reaching;
+      this.#closeFollower();
     }
   }
 
