@@ -37,7 +37,8 @@ export async function fenced<T>(
     await db.commit();
     return result;
   } catch (error) {
-    await db.rollback().catch(() => {});
+    // The next user of the connection would commit a transaction that is still open.
+    await db.rollback().catch(() => db.destroy());
     throw error;
   } finally {
     db.release();
