@@ -147,6 +147,22 @@ describe('the example with PostgreSQL', function () {
     expect(await database.rows('select count(invoice) from tickets')).to.deep.equal(['0']);
   });
 
+  it('leaves no transaction behind if a query of a sale stays blocked', async () => {
+    const shop = await start({CHOOSE_MS: '0'});
+    const blocked =
+      "select 1 from pg_stat_activity where query like 'insert into tickets%' and state = 'active'";
+    await database.rows(`create function hang() returns trigger language plpgsql as
+      'begin perform pg_sleep(600); end'`);
+    await database.rows('create trigger hang before insert on tickets execute function hang()');
+
+    const reply = await buy(shop, 'ann');
+    const left = await database.rows(blocked);
+    await database.rows(blocked.replace('1', 'pg_terminate_backend(pid)'));
+    await database.rows('drop function hang cascade');
+
+    expect([reply, left]).to.deep.equal(['500 internal error', []]);
+  });
+
   it('outlives a restart of the database in the middle of a sale', async () => {
     const shop = await start();
     // The pool then has idle connections too.

@@ -6,8 +6,11 @@ import {isPaid, pay} from './invoices.js';
 // The id becomes a part of a lock's name, so each invoice has only one spelling: no "042".
 const ID = /^[1-9]\d{0,17}$/;
 
-// After `maxHoldMs`, `lock.signal` aborts, so that a payment that hangs cannot block its invoice.
-const LOCK_OPTIONS = {timeoutMs: 10_000, maxHoldMs: 20_000};
+// After `maxHoldMs` the lock counts as lost, so that work that hangs cannot block its invoice.
+const LOCK_OPTIONS = {timeoutMs: 10_000, maxHoldMs: 30_000};
+
+// A payment has its own time limit. `lock.signal` could cancel it between charge and record.
+const PAYMENT_MS = 20_000;
 
 export function createApp(locker: Locker): Express {
   const app = express();
@@ -17,7 +20,7 @@ export function createApp(locker: Locker): Express {
       .using(`invoice:${id}`, LOCK_OPTIONS, async (lock) => {
         if (await isPaid(id, lock.signal)) return;
         lock.assertHeld();
-        await pay(id, lock.signal);
+        await pay(id, AbortSignal.timeout(PAYMENT_MS));
       })
       // Express 4 does not catch the rejection of an async handler.
       .then(() => response.json({paid: id}), next);

@@ -8,8 +8,11 @@ type PayRequest = FastifyRequest<{Params: {id: string}}>;
 // The id becomes a part of a lock's name, so each invoice has only one spelling: no "042".
 const ROUTE = '/invoices/:id(^[1-9]\\d{0,17}$)/pay';
 
-// After `maxHoldMs`, `lock.signal` aborts, so that a payment that hangs cannot block its invoice.
-const LOCK_OPTIONS = {timeoutMs: 10_000, maxHoldMs: 20_000};
+// After `maxHoldMs` the lock counts as lost, so that work that hangs cannot block its invoice.
+const LOCK_OPTIONS = {timeoutMs: 10_000, maxHoldMs: 30_000};
+
+// A payment has its own time limit. `lock.signal` could cancel it between charge and record.
+const PAYMENT_MS = 20_000;
 
 export function createApp(locker: Locker): FastifyInstance {
   const app = fastify({logger: {level: 'warn'}});
@@ -21,7 +24,7 @@ export function createApp(locker: Locker): FastifyInstance {
         const lock = locker.current(`invoice:${id}`)!;
         if (!(await isPaid(id, lock.signal))) {
           lock.assertHeld();
-          await pay(id, lock.signal);
+          await pay(id, AbortSignal.timeout(PAYMENT_MS));
         }
         return {paid: id};
       },

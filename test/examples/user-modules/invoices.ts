@@ -12,7 +12,6 @@ export async function isPaid(id: string, signal: AbortSignal): Promise<boolean> 
 
 export async function pay(id: string, signal: AbortSignal): Promise<void> {
   await appendFile(`log-${id}`, 'charge\n');
-  if (process.env['HANGS'] !== undefined) await sleep(600_000, undefined, {signal});
-  while (!existsSync(`finish-${id}`)) await sleep(20);
+  while (!existsSync(`finish-${id}`)) await sleep(20, undefined, {signal});
   await appendFile(`log-${id}`, 'paid\n');
 }

@@ -22,7 +22,10 @@ export function connectToDatabase(): pg.Pool {
     // PostgreSQL rolls that transaction back. Keep this time longer than the pauses between the
     // queries of your work.
     idle_in_transaction_session_timeout: 10_000,
-    // A query that hangs would keep its request waiting for ever.
+    // PostgreSQL cancels a query after this time, so that its transaction cannot block later
+    // holders. Keep this time longer than the one above, for which their first query may wait.
+    statement_timeout: 12_000,
+    // If PostgreSQL itself hangs, the client gives up after this time.
     query_timeout: 15_000,
     connectionTimeoutMillis: 5000,
   });
