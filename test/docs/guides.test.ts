@@ -118,7 +118,11 @@ describe('the advice in the guides', () => {
     });
     await until(() => consumers === 1);
 
-    await until(() => consumers === 0).finally(() => locker.close({waitMs: 0}));
+    try {
+      await until(() => consumers === 0);
+    } finally {
+      await locker.close({waitMs: 0});
+    }
     await campaign;
   });
 

@@ -6,7 +6,7 @@ import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import {isGrowing} from '../support/is-growing.js';
 import {newName} from '../support/names.js';
-import {fenceKeyOf, keyOf, Nodes} from '../support/nodes.js';
+import {at, fenceKeyOf, keyOf, Nodes} from '../support/nodes.js';
 
 describe('a lock', () => {
   let nodes: Nodes;
@@ -94,7 +94,7 @@ describe('a lock', () => {
   })) {
     it(`keeps a long extension if a copy of the request of ${call} arrives late`, async () => {
       const name = newName();
-      const redis = nodes.direct[0]!;
+      const redis = at(nodes.direct, 0);
       const sent: (() => Promise<unknown>)[] = [];
       await using recording = new Locker({
         send(command, args) {

@@ -15,7 +15,10 @@ const PAYMENT_MS = 20_000;
 export function createApp(locker: Locker): Express {
   const app = express();
   app.post('/invoices/:id/pay', ({params: {id}}, response, next) => {
-    if (!ID.test(id)) return next();
+    if (!ID.test(id)) {
+      next();
+      return;
+    }
     locker
       .using(`invoice:${id}`, LOCK_OPTIONS, async (lock) => {
         if (await isPaid(id, lock.signal)) return;

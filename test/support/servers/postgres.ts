@@ -23,6 +23,17 @@ function installedPrograms(): string | undefined {
   );
 }
 
+const fromCondaForge = (draft: string): Promise<unknown> =>
+  run('micromamba', [
+    'create',
+    '--yes',
+    '--prefix',
+    draft,
+    '--channel',
+    'conda-forge',
+    'postgresql',
+  ]);
+
 /** Resolves to the folder with the programs of PostgreSQL. */
 async function findPrograms(): Promise<string> {
   if (installedPrograms() === undefined && isRoot && existsSync('/etc/debian_version')) {
@@ -30,24 +41,15 @@ async function findPrograms(): Promise<string> {
     await run('apt-get', ['update'], {env});
     await run('apt-get', ['install', '--yes', 'postgresql'], {env});
   }
-  const fromCondaForge = (draft: string): Promise<unknown> =>
-    run('micromamba', [
-      'create',
-      '--yes',
-      '--prefix',
-      draft,
-      '--channel',
-      'conda-forge',
-      'postgresql',
-    ]);
   return installedPrograms() ?? `${await cachedFolder('postgresql', fromCondaForge)}/bin`;
 }
+
+const idOf = async (what: string): Promise<number> =>
+  Number((await run('id', [what, 'nobody'])).stdout);
 
 /** PostgreSQL does not run as root. */
 async function lesserUser(): Promise<{uid?: number; gid?: number}> {
   if (!isRoot) return {};
-  const idOf = async (what: string): Promise<number> =>
-    Number((await run('id', [what, 'nobody'])).stdout);
   return {uid: await idOf('-u'), gid: await idOf('-g')};
 }
 
