@@ -23,7 +23,7 @@ const REDIRECTIONS: ReadonlySet<string | undefined> = new Set(['MOVED', 'ASK']);
  */
 const SILENT_LOGIN_MS = 250;
 
-/** How long a follower waits at least for the master that it has found. */
+/** How long the first follower waits at least for the master that it has found. */
 const SILENT_MASTER_MS = 1000;
 
 const INFO_SCRIPT = "return redis.call('INFO', ARGV[1])";
@@ -127,11 +127,12 @@ export class ClusterReplacement implements Replacement {
 
   /** A follower that waits for a master which hangs never learns of a successor, so it is replaced. */
   async #reachWithFollower(): Promise<void> {
-    for (;;) {
+    // The wait grows, because the master can be farther away than the start-up node.
+    for (let leastMs = SILENT_MASTER_MS; ; leastMs *= 2) {
       const openedAt = performance.now();
       const follower = await this.#connectFollower();
       // The login at the master takes about as long as the first one, which matters if both are far.
-      const waitMs = Math.max(SILENT_MASTER_MS, 2 * (performance.now() - openedAt));
+      const waitMs = Math.max(leastMs, 2 * (performance.now() - openedAt));
       const reaching = reachMasterOf(follower, this.#key);
       const isSilent = await within(waitMs, Promise.allSettled([reaching])).then(
         () => false,
