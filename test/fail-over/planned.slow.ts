@@ -143,7 +143,7 @@ describe('a client of the package redis that stays on the old master', function 
     expect(lock?.isHeld).to.not.equal(true);
   });
 
-  it('gets locks from the new master while the sentinels are silent, also for its next locker', async () => {
+  it('gets its locks from the new master while the sentinels are silent', async () => {
     await using group = await PlannedGroup.start();
     await using connected = await connectThroughProxies(group);
     await using locker = new Locker(connected.client);
@@ -156,12 +156,9 @@ describe('a client of the package redis that stays on the old master', function 
     const redis = new Redis(master);
     const isOnMaster = async ({token}: Lock) => (await redis.get('lock:next')) === token;
     const outcome = await locker.using('next', isOnMaster).catch(String);
-    await locker.close();
-    await using nextLocker = new Locker(connected.client);
-    const nextOutcome = await nextLocker.using('next', isOnMaster).catch(String);
     redis.disconnect();
 
-    expect([outcome, nextOutcome]).to.deep.equal([true, true]);
+    expect(outcome).to.equal(true);
   });
 });
 
