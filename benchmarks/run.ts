@@ -17,6 +17,9 @@ export interface Row {
   measure(run: Run): Promise<unknown>;
 }
 
+/** Two processes with the same code can differ by a tenth, so a close race needs several. */
+export const REPETITIONS = 4;
+
 /** One row of the benchmarks while it is measured. */
 export class Run {
   readonly lines: Line[] = [];
@@ -86,6 +89,11 @@ export class Run {
       over: 'before',
       ...(isMoreBetter(line) ? {atLeast: 0.95} : {atMost: 1.05}),
     });
+  }
+
+  /** Repeats a measurement that starts its own processes. */
+  async repeat(measure: () => Promise<void>): Promise<void> {
+    for (let left = this.isQuick ? 1 : REPETITIONS; left > 0; left -= 1) await measure();
   }
 
   /** Lets the subjects work in turns, in random order. A subject that fails is dropped. */

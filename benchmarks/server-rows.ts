@@ -4,18 +4,19 @@ import {Connections} from './connections.js';
 import type {Goal, Line} from './figures.js';
 import {RATE_LIMIT_PEER} from './limiters.js';
 import {Servers, Workers} from './processes.js';
-import {record, type Row, type Run} from './run.js';
+import {record, REPETITIONS, type Row, type Run} from './run.js';
 import type {Subject} from './subjects.js';
 import type {Handler} from './worker.js';
 
 const CONNECTIONS = 64;
 const REQUESTS_IN_TURN = 20 * CONNECTIONS;
 const WARM_UP_REQUESTS = 12_000;
-const TURNS = 15;
+const TURNS = 6;
 
 export const serverLocks: Row = {
   title: 'An HTTP server takes a free lock for each request',
-  method: `The HTTP server uses \`node:http\`, and has a process of its own. Each of ${CONNECTIONS}
+  method: `The HTTP server uses \`node:http\`, and has a process of its own. Each library is
+    measured in ${REPETITIONS} such processes, one after the other. Each of ${CONNECTIONS}
     keep-alive connections sends its next request as soon as it has a response. The server, its
     clients and Redis share the cores of the machine. A section is a call of \`using\` with an empty
     function, and the lock that is held for 1 ms is taken with \`acquire\`. The handler does nothing
@@ -33,6 +34,7 @@ export const serverLocks: Row = {
     });
     await serve(run, subjects, 'held lock', {
       perSecond: run.line('requests that hold the lock for 1 ms', {...goal, atLeast: 1}),
+      commands: run.line('commands for such a request', {atMost: 0.3, isDetail: true}),
     });
   },
 };
@@ -59,8 +61,10 @@ const costLines = (run: Run, goal: Goal): Record<'redisUs' | 'commands', Line> =
   commands: run.line('commands for a request', {isDetail: true}),
 });
 
+const serve: typeof serveOnce = (run, ...args) => run.repeat(() => serveOnce(run, ...args));
+
 /** Gives each subject a server, and lets the servers answer requests in short turns. */
-async function serve(
+async function serveOnce(
   run: Run,
   allSubjects: readonly Subject[],
   handler: Handler,
