@@ -18,7 +18,7 @@ export interface Row {
 }
 
 /** Two processes with the same code can differ by a tenth, so a close race needs several. */
-export const REPETITIONS = 4;
+export const REPETITIONS = 3;
 
 /** One row of the benchmarks while it is measured. */
 export class Run {

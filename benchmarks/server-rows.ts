@@ -10,8 +10,9 @@ import type {Handler} from './worker.js';
 
 const CONNECTIONS = 64;
 const REQUESTS_IN_TURN = 20 * CONNECTIONS;
-const WARM_UP_REQUESTS = 12_000;
-const TURNS = 6;
+/** A server runs for hours, and V8 goes on optimizing for the first few seconds. */
+const WARM_UP_REQUESTS = 40_000;
+const TURNS = 10;
 
 export const serverLocks: Row = {
   title: 'An HTTP server takes a free lock for each request',
