@@ -34,6 +34,15 @@ describe('a locker whose Redis is not there', () => {
     await server.stop();
   });
 
+  it('warns also if its only caller wants several names, and waits for the probe', async () => {
+    await server.kill();
+    await using locker = new Locker(redis);
+
+    await rejectionOf(locker.acquire(['a', 'b'], {timeoutMs: 3000}));
+
+    await until(() => messages.length === 1);
+  });
+
   it('warns once for all callers of an outage, with the address, the cause and what happens', async () => {
     await server.kill();
     await using locker = new Locker(redis);
