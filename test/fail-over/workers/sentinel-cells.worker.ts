@@ -252,7 +252,11 @@ class Cell {
   }
 
   async #block(): Promise<void> {
-    while (!woken.isSettled) await this.#application.send('BLPOP', 'nothing', '2').catch(ignore);
+    // With a `nodeAddressMap`, redis 5 repeats a command at each scan, so a longer one never ends.
+    const isRepeated = setUp.library.startsWith('redis 5') && setUp.natMap !== undefined;
+    const seconds = isRepeated ? '0.5' : '2';
+    while (!woken.isSettled)
+      await this.#application.send('BLPOP', 'nothing', seconds).catch(ignore);
   }
 }
 
