@@ -9,6 +9,18 @@ import type {Address} from '../../clients/support/place.js';
 const list = (...items: readonly string[]): string =>
   `*${items.length}\r\n${items.map((item) => `$${item.length}\r\n${item}\r\n`).join('')}`;
 
+const listOf = (facts: Facts): string => list(...Object.entries(facts).flat());
+
+/** Returns the replies to a `PSUBSCRIBE`: one for each pattern. */
+const confirmPatterns = (command: string): string =>
+  [...command.matchAll(/\$\d+\r\n(\S+)/g)]
+    .slice(1)
+    .map(([, pattern = '']) => list('psubscribe', pattern, '1'))
+    .join('');
+
+/** What a sentinel tells of one server, such as `{port: '6379', flags: 'slave'}`. */
+export type Facts = Readonly<Record<string, string>>;
+
 export interface Announcer {
   readonly address: Address;
   isListenedTo(): boolean;
@@ -16,6 +28,8 @@ export interface Announcer {
   name(port: number): void;
   /** Tells the `run_id` of the replica from now on, or else lists the replica without it. */
   knowRunId(isKnown: boolean): void;
+  /** Lists these servers from now on. A client of the package `redis` finds its master that way. */
+  listServers(master: Facts, replica: Facts): void;
   /** How often the replicas were asked for. */
   listings(): number;
   /** Publishes the first step of a fail-over. */
@@ -40,15 +54,21 @@ export async function startAnnouncer(
   const sockets = new Set<Socket>();
   const listeners = new Set<Socket>();
   const replicaFacts = {ip: ownHost, port: `${replica.port}`, runid: replica.runId, flags: 'slave'};
+  let masterFacts: Facts | undefined;
   const replyTo = (command: string, socket: Socket): string => {
+    if (command.includes('psubscribe')) return confirmPatterns(command);
     const [, channel] = /subscribe\r\n\S+\r\n(\S+)/.exec(command) ?? [];
     if (channel === '+switch-master') listeners.add(socket);
     if (channel !== undefined) return list('subscribe', channel, '1');
+    if (command.includes('hello\r\n$1\r\n2')) return list('proto', '2');
     if (command.includes('hello')) return "-ERR unknown command 'HELLO'\r\n";
     if (command.includes('get-master-addr')) return list(ownHost, port);
     if (/replicas|slaves/.test(command)) {
       listings += 1;
-      return `*1\r\n${list(...Object.entries(replicaFacts).flat())}`;
+      return `*1\r\n${listOf(replicaFacts)}`;
+    }
+    if (masterFacts !== undefined && command.includes('master')) {
+      return (command.includes('masters') ? '*1\r\n' : '') + listOf(masterFacts);
     }
     return command.includes('sentinel') ? list() : '+OK\r\n';
   };
@@ -79,6 +99,10 @@ export async function startAnnouncer(
     isListenedTo: () => listeners.size > 0,
     name,
     knowRunId: (isKnown) => void (replicaFacts.runid = isKnown ? replica.runId : ''),
+    listServers(master, replicaNow): void {
+      masterFacts = {name: 'main', ip: ownHost, flags: 'master', ...master};
+      Object.assign(replicaFacts, replicaNow);
+    },
     listings: () => listings,
     announce,
     select: (nextPort: number) => publish('+selected-slave', aboutReplica(nextPort, ownHost)),

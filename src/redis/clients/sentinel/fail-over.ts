@@ -7,7 +7,7 @@
 //   was made to an address that only one of the masters has    that master
 //   has told the `run_id` of its server                        the new master if that is its ID
 //   existed before the new master could be reached             the old master
-//   has existed at any time within FAIL_OVER_MS                an unknown master
+//   may have existed at any time within FAIL_OVER_MS           an unknown master
 //   was made later, when all sentinels name the new master     the new master
 //
 // The address says nothing if `natMap` leads both masters to one load balancer. If the `run_id` is
@@ -36,6 +36,8 @@ const PAUSE_MS = 250;
 export interface SentinelUser extends Sender {
   /** Returns the client's connection to a master, or undefined while it has none. */
   connection(): ClientConnection | undefined;
+  /** True if a connection shows only after its login, so that it can be much older than it seems. */
+  readonly hidesLogins?: boolean;
   /** Makes the client connect again, if it can. */
   reconnect?(): void;
   /** Calls `onChange` when a login begins and when it ends, until the returned function is called. */
@@ -191,7 +193,7 @@ export class FailOver {
       // The `id` of a client of the package `redis` stays when the client reconnects to its address.
       return this.#isRunIdSecret && this.isOver ? 'unknown' : this.#proof.side;
     }
-    const isSuspect = !this.isOver || id === this.#suspectId;
+    const isSuspect = !this.isOver || id === this.#suspectId || this.#client.hidesLogins === true;
     return isSuspect && !this.#isRunIdSecret ? 'unknown' : 'new';
   }
 

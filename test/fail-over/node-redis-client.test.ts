@@ -1,0 +1,138 @@
+// Behind a NAT, the address of a connection does not tell its server, and the package `redis` shows
+// neither its sockets nor its logins. Several tests take ten seconds, because holdfast follows a
+// fail-over for that long.
+import {expect} from 'chai';
+import {Locker} from 'holdfast';
+import {Redis} from 'ioredis';
+import {setTimeout as pass} from 'node:timers/promises';
+
+import {nodeRedisPackages, type NodeRedisPackage} from '../clients/support/packages.js';
+import {concurrentTests} from '../support/concurrent-tests.js';
+import {ownServersOnly} from '../support/servers/own-servers-only.js';
+import {startProxy} from '../support/servers/proxy.js';
+import {startRedis} from '../support/servers/start-redis.js';
+import {until} from '../support/until.js';
+import {startAnnouncer} from './support/announcer.js';
+
+describe('a Sentinel client of the package redis behind a NAT', () => {
+  before(ownServersOnly);
+
+  const together = concurrentTests();
+
+  for (const redis of nodeRedisPackages) {
+    together(`gets no lock of an old master after a long login, with ${redis.title}`, async () => {
+      await using scene = await startScene(redis);
+      const {client, old, onOld} = scene;
+      await using locker = await listeningLocker(scene);
+      await old.pause();
+      scene.cutConnections();
+      await until(() => client.getMasterNode() === undefined);
+
+      await scene.switchMaster();
+      // The client has begun its login by then.
+      await pass(5000);
+      scene.moveAddress();
+      await pass(5500);
+      await old.resume();
+      await until(() => client.getMasterNode() !== undefined);
+      await client.set('written by', 'the client');
+      // The first of these requests may still use a connection of the locker's own.
+      for (const name of ['a', 'b', 'c']) {
+        await Promise.allSettled([locker.acquire(name, {timeoutMs: 500}), pass(500)]);
+      }
+
+      expect(await onOld.get('written by')).to.equal('the client');
+      expect(await onOld.keys('lock:?')).to.deep.equal([]);
+    });
+
+    together(`gets its first lock soon if it is only blocked, with ${redis.title}`, async () => {
+      await using scene = await startScene(redis);
+      await scene.block();
+
+      await using locker = new Locker(scene.client);
+      const lock = await locker.acquire('order', {timeoutMs: 8000});
+
+      expect(await scene.onOld.get('lock:order')).to.equal(lock.token);
+    });
+
+    together(`gets locks while blocked on the new master, with ${redis.title}`, async () => {
+      await using scene = await startScene(redis);
+      await scene.switchMaster();
+      scene.moveAddress();
+      scene.cutConnections();
+      await scene.block(scene.onNext);
+
+      await using locker = new Locker(scene.client);
+      const lock = await locker.acquire('order', {timeoutMs: 20_000});
+
+      expect(await scene.onNext.get('lock:order')).to.equal(lock.token);
+    });
+  }
+});
+
+type Scene = Awaited<ReturnType<typeof startScene>>;
+
+/** Resolves to a locker that has been used, and listens to the sentinel. */
+async function listeningLocker({client, sentinel}: Scene): Promise<Locker> {
+  const locker = new Locker(client);
+  await locker.using('first', () => {});
+  await until(() => sentinel.isListenedTo());
+  return locker;
+}
+
+const runIdOf = async (redis: Redis): Promise<string> =>
+  /run_id:(\w+)/.exec(await redis.info('server'))?.[1] ?? '';
+
+/** Starts two masters, and connects a client to the first one. The client never scans by itself. */
+async function startScene({createSentinel}: NodeRedisPackage, {hasOneAddress = true} = {}) {
+  const [old, next] = await Promise.all([startRedis(), startRedis()]);
+  const [onOld, onNext] = [new Redis(old.url), new Redis(next.url)];
+  const [oldId, nextId] = await Promise.all([runIdOf(onOld), runIdOf(onNext)]);
+  const sentinel = await startAnnouncer(old.host, old.port, {port: next.port, runId: nextId});
+  sentinel.listServers({port: `${old.port}`, runid: oldId}, {'role-reported': 'slave'});
+
+  const target = {host: old.host, port: old.port};
+  const [proxy, ownOfNext] = await Promise.all([startProxy(target), startProxy(next)]);
+  const client = createSentinel({
+    name: 'main',
+    sentinelRootNodes: [sentinel.address],
+    RESP: 2,
+    scanInterval: 0,
+    nodeAddressMap: {
+      [`${old.host}:${old.port}`]: {host: old.host, port: proxy.port},
+      [`${old.host}:${next.port}`]: {
+        host: old.host,
+        port: (hasOneAddress ? proxy : ownOfNext).port,
+      },
+    },
+  }).on('error', () => {});
+  await client.connect();
+
+  /** The sentinel lists the old master as a replica of which it knows nothing yet. */
+  const switchMaster = async (): Promise<void> => {
+    sentinel.listServers({port: `${next.port}`, runid: nextId}, {port: `${old.port}`, runid: ''});
+    await sentinel.announce(next.port);
+  };
+  const block = async (server = onOld): Promise<void> => {
+    client.sendCommand(false, ['BLPOP', 'jobs', '0']).catch(() => {});
+    await until(async () => (await server.info('clients')).includes('blocked_clients:1'));
+  };
+  const stop = async (): Promise<void> => {
+    await client.destroy();
+    for (const each of [onOld, onNext]) each.disconnect();
+    sentinel.stop();
+    await Promise.all([old, next, proxy, ownOfNext].map((each) => each.stop()));
+  };
+  return {
+    sentinel,
+    old,
+    client,
+    onOld,
+    onNext,
+    switchMaster,
+    block,
+    moveAddress: (): void => void (target.port = next.port),
+    cutConnections: (): void => proxy.cut(),
+    [Symbol.asyncDispose]: stop,
+  };
+}
