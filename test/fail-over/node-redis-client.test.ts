@@ -45,6 +45,17 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
       expect(await onOld.keys('lock:?')).to.deep.equal([]);
     });
 
+    together(`gets no lock while blocked on the old master, with ${redis.title}`, async () => {
+      await using scene = await startScene(redis, {hasOneAddress: false});
+      await using locker = await listeningLocker(scene);
+      await scene.block();
+
+      await scene.switchMaster();
+      await locker.acquire('order', {timeoutMs: 12_000}).catch(() => {});
+
+      expect(await scene.onOld.exists('lock:order')).to.equal(0);
+    });
+
     together(`gets its first lock soon if it is only blocked, with ${redis.title}`, async () => {
       await using scene = await startScene(redis);
       await scene.block();
