@@ -56,6 +56,17 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
       expect(await scene.onOld.exists('lock:order')).to.equal(0);
     });
 
+    together(`gets no first lock if it tells its server late, with ${redis.title}`, async () => {
+      await using scene = await startScene(redis);
+      await scene.block();
+      await scene.switchMaster();
+
+      await using locker = new Locker(scene.client);
+      await locker.acquire('order', {timeoutMs: 8000}).catch(() => {});
+
+      expect(await scene.onOld.exists('lock:order')).to.equal(0);
+    });
+
     together(`gets its first lock soon if it is only blocked, with ${redis.title}`, async () => {
       await using scene = await startScene(redis);
       await scene.block();

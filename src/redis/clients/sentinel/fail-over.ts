@@ -56,7 +56,7 @@ export interface ClientConnection {
 /** What a fail-over needs to know about the servers that the sentinels announce. */
 export interface AnnouncedServers {
   /** Returns the address at which the client reaches a server. */
-  mapAddress(address: string): string;
+  readonly mapAddress: (address: string) => string;
   /** Resolves to the `run_id` of a server; undefined if it is secret. Rejects if it is only late. */
   runIdOf(address: string): Promise<string | undefined>;
 }
