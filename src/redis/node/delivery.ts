@@ -90,7 +90,7 @@ export class Delivery {
     this.#flight = parts.throttle.sent(this.#keys, call.attempts, now);
     this.#startedAt = now;
     this.#sentAt = now;
-    parts.outage.requested(call.script, call.firstKey, now);
+    parts.outage.requested(call, now);
     this.#link = parts.deliveries.add(this, now + call.timeoutMs);
   }
 
