@@ -1,7 +1,11 @@
+import {execFile} from 'node:child_process';
 import {existsSync} from 'node:fs';
 import {mkdir, mkdtemp, rename, rm} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {fileURLToPath} from 'node:url';
+import {promisify} from 'node:util';
+
+const run = promisify(execFile);
 
 const CACHE = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -25,3 +29,9 @@ export async function cachedFolder(
     await rm(draft, {recursive: true, force: true});
   }
 }
+
+/** Resolves to a folder of `.cache` with a package of conda-forge, such as `lua=5.4`. */
+export const cachedCondaPackage = (name: string, spec: string): Promise<string> =>
+  cachedFolder(name, (draft) =>
+    run('micromamba', ['create', '--yes', '--prefix', draft, '--channel', 'conda-forge', spec]),
+  );

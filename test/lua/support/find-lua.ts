@@ -2,7 +2,7 @@
 import {execFile} from 'node:child_process';
 import {promisify} from 'node:util';
 
-import {cachedFolder} from '../../support/cached-folder.js';
+import {cachedCondaPackage} from '../../support/cached-folder.js';
 
 const run = promisify(execFile);
 
@@ -16,17 +16,7 @@ async function checked(program: string): Promise<string> {
 }
 
 async function fromCondaForge(): Promise<string> {
-  const folder = await cachedFolder('lua/5.4', (draft) =>
-    run('micromamba', [
-      'create',
-      '--yes',
-      '--prefix',
-      draft,
-      '--channel',
-      'conda-forge',
-      'lua=5.4',
-    ]),
-  );
+  const folder = await cachedCondaPackage('lua/5.4', 'lua=5.4');
   return checked(`${folder}/bin/lua`);
 }
 

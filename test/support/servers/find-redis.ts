@@ -2,7 +2,7 @@
 import {execFile} from 'node:child_process';
 import {promisify} from 'node:util';
 
-import {cachedFolder} from '../cached-folder.js';
+import {cachedCondaPackage} from '../cached-folder.js';
 import {givenServers} from './given-servers.js';
 import {launchLocal} from './local-process.js';
 import {OwnServer} from './own-server.js';
@@ -59,9 +59,7 @@ async function onPath(): Promise<RedisSource> {
  * @param spec a package and its version, as in `redis-server=6.2` or `valkey-server`.
  */
 export async function installed(spec: string): Promise<RedisSource> {
-  const folder = await cachedFolder(`redis/${spec}`, (draft) =>
-    run('micromamba', ['create', '--yes', '--prefix', draft, '--channel', 'conda-forge', spec]),
-  );
+  const folder = await cachedCondaPackage(`redis/${spec}`, spec);
   return local(`${folder}/bin/${spec.replace(/=.*/, '')}`);
 }
 

@@ -5,7 +5,7 @@ import {chownSync, existsSync, mkdtempSync, readdirSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {promisify} from 'node:util';
 
-import {cachedFolder} from '../cached-folder.js';
+import {cachedCondaPackage} from '../cached-folder.js';
 import {until} from '../until.js';
 import {freePort} from './free-port.js';
 
@@ -23,17 +23,6 @@ function installedPrograms(): string | undefined {
   );
 }
 
-const fromCondaForge = (draft: string): Promise<unknown> =>
-  run('micromamba', [
-    'create',
-    '--yes',
-    '--prefix',
-    draft,
-    '--channel',
-    'conda-forge',
-    'postgresql',
-  ]);
-
 /** Resolves to the folder with the programs of PostgreSQL. */
 async function findPrograms(): Promise<string> {
   if (installedPrograms() === undefined && isRoot && existsSync('/etc/debian_version')) {
@@ -41,7 +30,7 @@ async function findPrograms(): Promise<string> {
     await run('apt-get', ['update'], {env});
     await run('apt-get', ['install', '--yes', 'postgresql'], {env});
   }
-  return installedPrograms() ?? `${await cachedFolder('postgresql', fromCondaForge)}/bin`;
+  return installedPrograms() ?? `${await cachedCondaPackage('postgresql', 'postgresql')}/bin`;
 }
 
 const idOf = async (what: string): Promise<number> =>
