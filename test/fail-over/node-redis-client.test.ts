@@ -12,7 +12,7 @@ import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
-import {startAnnouncer} from './support/announcer.js';
+import {startAnnouncer, type Facts} from './support/announcer.js';
 
 describe('a Sentinel client of the package redis behind a NAT', () => {
   before(ownServersOnly);
@@ -77,6 +77,17 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
       expect(await scene.onOld.get('lock:order')).to.equal(lock.token);
     });
 
+    together(`does not take a dead replica for a former master, with ${redis.title}`, async () => {
+      await using scene = await startScene(redis);
+      scene.loseReplica();
+      await scene.block();
+
+      await using locker = new Locker(scene.client);
+      const lock = await locker.acquire('order', {timeoutMs: 8000});
+
+      expect(await scene.onOld.get('lock:order')).to.equal(lock.token);
+    });
+
     together(`gets locks while blocked on the new master, with ${redis.title}`, async () => {
       await using scene = await startScene(redis);
       await scene.switchMaster();
@@ -108,7 +119,7 @@ const runIdOf = async (redis: Redis): Promise<string> =>
 /** Starts two masters, and connects a client to the first one. The client never scans by itself. */
 async function startScene({createSentinel}: NodeRedisPackage, {hasOneAddress = true} = {}) {
   const [old, next] = await Promise.all([startRedis(), startRedis()]);
-  const [onOld, onNext] = [new Redis(old.url), new Redis(next.url)];
+  const [onOld, onNext] = [new Redis(old.url), new Redis(next.url).on('error', () => {})];
   const [oldId, nextId] = await Promise.all([runIdOf(onOld), runIdOf(onNext)]);
   const sentinel = await startAnnouncer(old.host, old.port, {port: next.port, runId: nextId});
   sentinel.listServers({port: `${old.port}`, runid: oldId}, {'role-reported': 'slave'});
@@ -130,10 +141,21 @@ async function startScene({createSentinel}: NodeRedisPackage, {hasOneAddress = t
   }).on('error', () => {});
   await client.connect();
 
-  /** The sentinel lists the old master as a replica of which it knows nothing yet. */
+  /** How a sentinel lists a server that it has known for so long, and has never reached. */
+  const unreached = ({port}: {port: number}, knownMs: number): Facts => ({
+    port: `${port}`,
+    runid: '',
+    'role-reported-time': `${knownMs}`,
+  });
+  const listNextAsMaster = (runid: string): void =>
+    sentinel.listServers({port: `${next.port}`, runid}, unreached(old, 100));
   const switchMaster = async (): Promise<void> => {
-    sentinel.listServers({port: `${next.port}`, runid: nextId}, {port: `${old.port}`, runid: ''});
+    listNextAsMaster(nextId);
     await sentinel.announce(next.port);
+  };
+  const restartNext = async (): Promise<void> => {
+    await next.restart();
+    listNextAsMaster(await runIdOf(onNext));
   };
   const block = async (server = onOld): Promise<void> => {
     client.sendCommand(false, ['BLPOP', 'jobs', '0']).catch(() => {});
@@ -152,6 +174,9 @@ async function startScene({createSentinel}: NodeRedisPackage, {hasOneAddress = t
     onOld,
     onNext,
     switchMaster,
+    restartNext,
+    loseReplica: (): void =>
+      sentinel.listServers({port: `${old.port}`, runid: oldId}, unreached(next, 60_000)),
     block,
     moveAddress: (): void => void (target.port = next.port),
     cutConnections: (): void => proxy.cut(),
