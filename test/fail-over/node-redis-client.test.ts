@@ -88,6 +88,26 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
       expect(await scene.onOld.get('lock:order')).to.equal(lock.token);
     });
 
+    together(`gets locks after a restart of the new master, with ${redis.title}`, async () => {
+      await using scene = await startScene(redis);
+      const {client, sentinel} = scene;
+      const first = await listeningLocker(scene);
+      const listings = sentinel.listings();
+      await scene.switchMaster();
+      await until(() => sentinel.listings() > listings);
+      await pass(10_500);
+      await first.close();
+
+      await scene.restartNext();
+      scene.moveAddress();
+      scene.cutConnections();
+      await client.ping();
+      await using locker = new Locker(client);
+      const lock = await locker.acquire('order', {timeoutMs: 8000});
+
+      expect(await scene.onNext.get('lock:order')).to.equal(lock.token);
+    });
+
     together(`gets locks while blocked on the new master, with ${redis.title}`, async () => {
       await using scene = await startScene(redis);
       await scene.switchMaster();

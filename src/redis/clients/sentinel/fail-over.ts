@@ -18,6 +18,7 @@
 // the old master, because a client that reconnects sends the application's commands again.
 import {inBackground} from '../../../common/background.js';
 import {unref} from '../../../common/runtime.js';
+import {within} from '../../../common/within.js';
 import type {Sender} from '../client.js';
 import {runIdOf} from '../shared/role.js';
 import type {Promotion} from './replies.js';
@@ -31,6 +32,9 @@ export const FAIL_OVER_MS = 10_000;
 
 /** The minimum pause between two questions for a `run_id`. */
 const PAUSE_MS = 250;
+
+/** After a fail-over, the sentinels are asked at most this often whether that ID has changed. */
+const RENEWAL_PAUSE_MS = 1000;
 
 /** The application's client of a Sentinel group. */
 export interface SentinelUser extends Sender {
@@ -56,7 +60,7 @@ export interface ClientConnection {
 /** What a fail-over needs to know about the servers that the sentinels announce. */
 export interface AnnouncedServers {
   /** Returns the address at which the client reaches a server. */
-  readonly mapAddress: (address: string) => string;
+  mapAddress(address: string): string;
   /** Resolves to the `run_id` of a server; undefined if it is secret. Rejects if it is only late. */
   runIdOf(address: string): Promise<string | undefined>;
 }
@@ -78,6 +82,8 @@ export class FailOver {
   #proof: {readonly id: unknown; readonly side: Side} | undefined;
   /** The `run_id` of the new master, once it has been asked for. */
   #runId: Promise<string | undefined> | undefined;
+  /** When the sentinels may be asked for that ID again. */
+  #renewAt = this.#endsAt;
   #isRunIdSecret = false;
   /** When the client may be asked for the `run_id` of its server again. */
   #identifyAt = 0;
@@ -161,7 +167,7 @@ export class FailOver {
   async isNewMaster(server: Sender): Promise<boolean | undefined> {
     const expected = await this.#runIdOfNewMaster();
     const actual = expected === undefined ? undefined : await runIdOf(server);
-    if (actual !== undefined) return actual === expected;
+    if (actual !== undefined) return actual === expected || actual === (await this.#renewRunId());
     this.#isRunIdSecret = true;
     warnOfSecretRunId();
     return undefined;
@@ -169,6 +175,19 @@ export class FailOver {
 
   #runIdOfNewMaster(): Promise<string | undefined> {
     return (this.#runId ??= this.#askForRunId());
+  }
+
+  /** Resolves to the present `run_id` of the new master, which changes if that server restarts. */
+  async #renewRunId(): Promise<string | undefined> {
+    if (performance.now() >= this.#renewAt) {
+      this.#renewAt = performance.now() + RENEWAL_PAUSE_MS;
+      const asking = this.#servers.runIdOf(this.newMaster).then((runId) => {
+        if (runId !== undefined) this.#runId = Promise.resolve(runId);
+        return runId;
+      });
+      await within(PAUSE_MS, asking).catch(() => {});
+    }
+    return this.#runId;
   }
 
   async #askForRunId(): Promise<string | undefined> {
