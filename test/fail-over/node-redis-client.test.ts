@@ -136,6 +136,13 @@ async function listeningLocker({client, sentinel}: Scene): Promise<Locker> {
 const runIdOf = async (redis: Redis): Promise<string> =>
   /run_id:(\w+)/.exec(await redis.info('server'))?.[1] ?? '';
 
+/** How a sentinel lists a server that it has known for so long, and has never reached. */
+const unreached = ({port}: {port: number}, knownMs: number): Facts => ({
+  port: `${port}`,
+  runid: '',
+  'role-reported-time': `${knownMs}`,
+});
+
 /** Starts two masters, and connects a client to the first one. The client never scans by itself. */
 async function startScene({createSentinel}: NodeRedisPackage, {hasOneAddress = true} = {}) {
   const [old, next] = await Promise.all([startRedis(), startRedis()]);
@@ -161,12 +168,6 @@ async function startScene({createSentinel}: NodeRedisPackage, {hasOneAddress = t
   }).on('error', () => {});
   await client.connect();
 
-  /** How a sentinel lists a server that it has known for so long, and has never reached. */
-  const unreached = ({port}: {port: number}, knownMs: number): Facts => ({
-    port: `${port}`,
-    runid: '',
-    'role-reported-time': `${knownMs}`,
-  });
   const listNextAsMaster = (runid: string): void =>
     sentinel.listServers({port: `${next.port}`, runid}, unreached(old, 100));
   const switchMaster = async (): Promise<void> => {
