@@ -77,16 +77,24 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
       expect(await scene.onOld.get('lock:order')).to.equal(lock.token);
     });
 
-    together(`does not take a dead replica for a former master, with ${redis.title}`, async () => {
-      await using scene = await startScene(redis);
-      scene.loseReplica();
-      await scene.block();
+    for (const [what, facts] of Object.entries({
+      'a replica': {},
+      'a former master': {runid: 'known', 'role-reported': 'master'},
+    })) {
+      together(
+        `is not held up by ${what} that has long been down, with ${redis.title}`,
+        async () => {
+          await using scene = await startScene(redis);
+          scene.listDeadServer(facts);
+          await scene.block();
 
-      await using locker = new Locker(scene.client);
-      const lock = await locker.acquire('order', {timeoutMs: 8000});
+          await using locker = new Locker(scene.client);
+          const lock = await locker.acquire('order', {timeoutMs: 8000});
 
-      expect(await scene.onOld.get('lock:order')).to.equal(lock.token);
-    });
+          expect(await scene.onOld.get('lock:order')).to.equal(lock.token);
+        },
+      );
+    }
 
     together(`gets locks after a restart of the new master, with ${redis.title}`, async () => {
       await using scene = await startScene(redis);
@@ -136,6 +144,9 @@ async function listeningLocker({client, sentinel}: Scene): Promise<Locker> {
 const runIdOf = async (redis: Redis): Promise<string> =>
   /run_id:(\w+)/.exec(await redis.info('server'))?.[1] ?? '';
 
+const untilBlocked = (server: Redis): Promise<void> =>
+  until(async () => (await server.info('clients')).includes('blocked_clients:1'));
+
 /** How a sentinel lists a server that it has known for so long, and has never reached. */
 const unreached = ({port}: {port: number}, knownMs: number): Facts => ({
   port: `${port}`,
@@ -180,7 +191,7 @@ async function startScene({createSentinel}: NodeRedisPackage, {hasOneAddress = t
   };
   const block = async (server = onOld): Promise<void> => {
     client.sendCommand(false, ['BLPOP', 'jobs', '0']).catch(() => {});
-    await until(async () => (await server.info('clients')).includes('blocked_clients:1'));
+    await untilBlocked(server);
   };
   const stop = async (): Promise<void> => {
     await client.destroy();
@@ -191,13 +202,17 @@ async function startScene({createSentinel}: NodeRedisPackage, {hasOneAddress = t
   return {
     sentinel,
     old,
+    next,
     client,
     onOld,
     onNext,
     switchMaster,
     restartNext,
-    loseReplica: (): void =>
-      sentinel.listServers({port: `${old.port}`, runid: oldId}, unreached(next, 60_000)),
+    listDeadServer: (facts: Facts): void =>
+      sentinel.listServers(
+        {port: `${old.port}`, runid: oldId},
+        {...unreached(next, 60_000), ...facts},
+      ),
     block,
     moveAddress: (): void => void (target.port = next.port),
     cutConnections: (): void => proxy.cut(),
