@@ -96,6 +96,26 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
       );
     }
 
+    together(
+      `gets locks if it follows the address while blocked, with ${redis.title}`,
+      async () => {
+        await using scene = await startScene(redis);
+        await using locker = await listeningLocker(scene);
+        await scene.block();
+
+        // Without the `run_id`, the locker cannot ask the client before that is blocked again.
+        scene.sentinel.knowRunId(false);
+        await scene.sentinel.promote(scene.next.port);
+        scene.moveAddress();
+        scene.cutConnections();
+        await untilBlocked(scene.onNext);
+        await scene.switchMaster();
+        const lock = await locker.acquire('order', {timeoutMs: 20_000});
+
+        expect(await scene.onNext.get('lock:order')).to.equal(lock.token);
+      },
+    );
+
     together(`gets locks after a restart of the new master, with ${redis.title}`, async () => {
       await using scene = await startScene(redis);
       const {client, sentinel} = scene;
