@@ -3,6 +3,8 @@ import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 import {inspect} from 'node:util';
 
+import {block} from '../support/block.js';
+import {freePort} from '../support/servers/free-port.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
@@ -39,6 +41,18 @@ describe('a locker whose Redis is not there', () => {
     await using locker = new Locker(redis);
 
     await rejectionOf(locker.acquire(['a', 'b'], {timeoutMs: 3000}));
+
+    await until(() => messages.length === 1);
+  });
+
+  it('warns also if its only caller has left, and the event loop is blocked after that', async () => {
+    await using locker = new Locker(redis);
+    const limit = locker.rateLimit('r', {limit: 5, windowMs: 1000});
+    await limit.tryStart();
+    await redis.replicaof(server.host, await freePort());
+
+    await rejectionOf(limit.tryStart({timeoutMs: 200}));
+    block(800);
 
     await until(() => messages.length === 1);
   });
