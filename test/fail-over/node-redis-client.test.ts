@@ -67,6 +67,24 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
       expect(await scene.onOld.exists('lock:order')).to.equal(0);
     });
 
+    together(
+      `gets no first lock of a master that is never demoted, with ${redis.title}`,
+      async () => {
+        await using scene = await startScene(redis);
+        await scene.block();
+        await scene.switchMaster({
+          runid: 'known',
+          'role-reported': 'master',
+          'role-reported-time': '60000',
+        });
+
+        await using locker = new Locker(scene.client);
+        await locker.acquire('order', {timeoutMs: 8000}).catch(() => {});
+
+        expect(await scene.onOld.exists('lock:order')).to.equal(0);
+      },
+    );
+
     together(`gets its first lock soon if it is only blocked, with ${redis.title}`, async () => {
       await using scene = await startScene(redis);
       await scene.block();
@@ -199,10 +217,10 @@ async function startScene({createSentinel}: NodeRedisPackage, {hasOneAddress = t
   }).on('error', () => {});
   await client.connect();
 
-  const listNextAsMaster = (runid: string): void =>
-    sentinel.listServers({port: `${next.port}`, runid}, unreached(old, 100));
-  const switchMaster = async (): Promise<void> => {
-    listNextAsMaster(nextId);
+  const listNextAsMaster = (runid: string, factsOfOld: Facts = {}): void =>
+    sentinel.listServers({port: `${next.port}`, runid}, {...unreached(old, 100), ...factsOfOld});
+  const switchMaster = async (factsOfOld?: Facts): Promise<void> => {
+    listNextAsMaster(nextId, factsOfOld);
     await sentinel.announce(next.port);
   };
   const restartNext = async (): Promise<void> => {
@@ -231,7 +249,7 @@ async function startScene({createSentinel}: NodeRedisPackage, {hasOneAddress = t
     listDeadServer: (facts: Facts): void =>
       sentinel.listServers(
         {port: `${old.port}`, runid: oldId},
-        {...unreached(next, 60_000), ...facts},
+        {...unreached(next, 60_000), flags: 's_down,slave,disconnected', ...facts},
       ),
     block,
     moveAddress: (): void => void (target.port = next.port),

@@ -45,6 +45,9 @@ export type ServerInfo = Readonly<Record<string, string>>;
 
 export const announcedAddressOf = ({ip, port}: ServerInfo): string => `${ip}:${port}`;
 
+export const stateOf = ({flags = ''}: ServerInfo): 'up' | 'down' =>
+  /\b(?:disconnected|s_down)\b/.test(flags) ? 'down' : 'up';
+
 /** The servers of a group, as one sentinel lists them. */
 export interface Group {
   readonly master: ServerInfo | undefined;
