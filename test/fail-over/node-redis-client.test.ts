@@ -68,7 +68,7 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
     });
 
     together(
-      `gets no first lock of a master that is never demoted, with ${redis.title}`,
+      `waits with its first lock if a master is not demoted, with ${redis.title}`,
       async () => {
         await using scene = await startScene(redis);
         await scene.block();
@@ -96,22 +96,20 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
     });
 
     for (const [what, facts] of Object.entries({
-      'a replica': {},
-      'a former master': {runid: 'known', 'role-reported': 'master'},
+      'a replica that has long been down': {},
+      'a replica that never answers `INFO`': {flags: 'slave'},
+      'a former master that has long been down': {runid: 'known', 'role-reported': 'master'},
     })) {
-      together(
-        `is not held up by ${what} that has long been down, with ${redis.title}`,
-        async () => {
-          await using scene = await startScene(redis);
-          scene.listDeadServer(facts);
-          await scene.block();
+      together(`is not held up by ${what}, with ${redis.title}`, async () => {
+        await using scene = await startScene(redis);
+        scene.listSilentServer(facts);
+        await scene.block();
 
-          await using locker = new Locker(scene.client);
-          const lock = await locker.acquire('order', {timeoutMs: 8000});
+        await using locker = new Locker(scene.client);
+        const lock = await locker.acquire('order', {timeoutMs: 8000});
 
-          expect(await scene.onOld.get('lock:order')).to.equal(lock.token);
-        },
-      );
+        expect(await scene.onOld.get('lock:order')).to.equal(lock.token);
+      });
     }
 
     together(
@@ -246,7 +244,7 @@ async function startScene({createSentinel}: NodeRedisPackage, {hasOneAddress = t
     onNext,
     switchMaster,
     restartNext,
-    listDeadServer: (facts: Facts): void =>
+    listSilentServer: (facts: Facts): void =>
       sentinel.listServers(
         {port: `${old.port}`, runid: oldId},
         {...unreached(next, 60_000), flags: 's_down,slave,disconnected', ...facts},
