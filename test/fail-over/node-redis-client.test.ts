@@ -45,6 +45,25 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
       expect(await onOld.keys('lock:?')).to.deep.equal([]);
     });
 
+    together(`gets no first lock if it was reconnecting, with ${redis.title}`, async () => {
+      await using scene = await startScene(redis, {hasOneAddress: false});
+      const {client, old, onOld} = scene;
+      await old.pause();
+      scene.cutConnections();
+      await until(() => client.getMasterNode() === undefined);
+      const writing = client.set('written by', 'the client');
+      await pass(3000);
+
+      await scene.switchMaster();
+      await using locker = new Locker(client);
+      const acquiring = locker.acquire('order', {timeoutMs: 4000});
+      await pass(1500);
+      await old.resume();
+      await Promise.allSettled([writing, acquiring]);
+
+      expect(await onOld.mget('written by', 'lock:order')).to.deep.equal(['the client', null]);
+    });
+
     together(`gets no lock while blocked on the old master, with ${redis.title}`, async () => {
       await using scene = await startScene(redis, {hasOneAddress: false});
       await using locker = await listeningLocker(scene);
