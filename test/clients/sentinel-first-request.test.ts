@@ -1,12 +1,15 @@
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
+import {Redis} from 'ioredis';
 import {setTimeout as pass} from 'node:timers/promises';
 import {createSentinel} from 'redis';
 
+import {Deferred} from '../support/deferred.js';
 import {at} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {startSentinel} from '../support/servers/start-sentinel.js';
+import {until} from '../support/until.js';
 import {closing} from './support/closing.js';
 
 describe('the first request with a Sentinel client of the package redis', () => {
@@ -26,5 +29,36 @@ describe('the first request with a Sentinel client of the package redis', () => 
     await pass(1000);
 
     expect(lock.isHeld).to.equal(true);
+  });
+
+  it('is served while later logins of the client hang', async () => {
+    await using group = await startSentinel('main', 5000);
+    let loginsToHang = 0;
+    const woken = new Deferred<void>();
+    const credentials = async (): Promise<object> => {
+      if (loginsToHang > 0) {
+        loginsToHang -= 1;
+        await woken.promise;
+      }
+      return {};
+    };
+    const client = createSentinel({
+      name: 'main',
+      sentinelRootNodes: group.sentinels.map(({host, port}) => ({host, port})),
+      nodeClientOptions: {credentialsProvider: {type: 'async-credentials-provider', credentials}},
+    }).on('error', () => {});
+    await using locker = new Locker(client);
+    await client.connect();
+    using _ = closing(() => {
+      woken.resolve();
+      return client.destroy();
+    });
+    await client.ping();
+    loginsToHang = 2;
+    const admin = new Redis(group.master.url);
+    await admin.call('CLIENT', 'KILL', 'TYPE', 'normal').finally(() => admin.disconnect());
+    await until(() => loginsToHang < 2);
+
+    expect(await locker.using('a', {timeoutMs: 15_000}, () => 'done')).to.equal('done');
   });
 });
