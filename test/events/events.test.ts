@@ -1,7 +1,10 @@
 import {expect} from 'chai';
 import {Locker, type Lock, type LockEvents} from 'holdfast';
 import {AsyncLocalStorage} from 'node:async_hooks';
+import {execFile} from 'node:child_process';
 import {subscribe, unsubscribe} from 'node:diagnostics_channel';
+import {fileURLToPath} from 'node:url';
+import {promisify} from 'node:util';
 
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
@@ -279,5 +282,15 @@ describe('the events of a locker', () => {
       'Expected `event` to be one of waiting, waited, acquired, failed, extended, released, lost, skipped, rateLimit:waiting, rateLimit:started, rateLimit:failed, rateLimit:refused, got a string',
     );
     expect(() => locker.on('lost', undefined as never)).to.throw(TypeError, 'listener');
+  });
+});
+
+describe('a subscriber of the diagnostics channels', () => {
+  it('gets the events of a locker after an earlier locker was garbage-collected', async () => {
+    const worker = fileURLToPath(new URL('workers/late-subscriber.worker.js', import.meta.url));
+
+    const {stdout} = await promisify(execFile)(process.execPath, ['--expose-gc', worker]);
+
+    expect(stdout).to.equal('1\n');
   });
 });
