@@ -27,7 +27,7 @@ async function isBehindBeside(facts: Readonly<Record<string, string>>): Promise<
     client: {send: never, connection: () => ({id: 1, address: 'balancer:6379', isReady: true})},
   });
   const stop = failOvers.follow(() => {});
-  await failOvers.catchUp(1);
+  await failOvers.catchUp(1, () => {});
   stop();
   return failOvers.isClientBehind;
 }

@@ -1,4 +1,3 @@
-// These tests run one after the other, because the first request waits only 500 ms for the sentinel.
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {setTimeout as pass} from 'node:timers/promises';
