@@ -9,6 +9,7 @@ import type {RedisServer} from '../../support/servers/redis-server.js';
 import {startRedis} from '../../support/servers/start-redis.js';
 import {until} from '../../support/until.js';
 import {startAnnouncer, type Announcer, type Facts} from './announcer.js';
+import {runIdOf} from './run-id.js';
 
 interface Scene extends AsyncDisposable {
   readonly sentinel: Announcer;
@@ -35,9 +36,6 @@ export async function listeningLocker({client, sentinel}: Scene): Promise<Locker
   await until(() => sentinel.isListenedTo());
   return locker;
 }
-
-const runIdOf = async (redis: Redis): Promise<string> =>
-  /run_id:(\w+)/.exec(await redis.info('server'))?.[1] ?? '';
 
 export const untilBlocked = (server: Redis): Promise<void> =>
   until(async () => (await server.info('clients')).includes('blocked_clients:1'));
