@@ -7,13 +7,15 @@ import {block} from '../support/block.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startScene} from './support/nat-scene.js';
 
-/** Makes each of the next turns of the event loop take 150 ms. */
-function stayBusy(turns: number): void {
-  if (turns === 0) return;
-  setImmediate(() => {
+/** Makes each turn of the event loop take 150 ms, for so many turns or until it is disposed of. */
+function stayBusy(turns = Infinity): Disposable {
+  let next: NodeJS.Immediate | undefined;
+  const turn = (left: number): void => {
     block(150);
-    stayBusy(turns - 1);
-  });
+    if (left > 1) next = setImmediate(turn, left - 1);
+  };
+  next = setImmediate(turn, turns);
+  return {[Symbol.dispose]: () => clearImmediate(next)};
 }
 
 describe('the first lock of a busy process with a Sentinel client of the package redis', () => {
@@ -24,8 +26,8 @@ describe('the first lock of a busy process with a Sentinel client of the package
       await using scene = await startScene(redis);
       await scene.switchMaster();
 
-      stayBusy(8);
       await using locker = new Locker(scene.client);
+      using _ = stayBusy(8);
       await locker.acquire('order', {timeoutMs: 2500}).catch(() => {});
 
       expect(await scene.onOld.exists('lock:order')).to.equal(0);
@@ -34,11 +36,25 @@ describe('the first lock of a busy process with a Sentinel client of the package
     it(`is acquired, and gets no fallback, with ${redis.title}`, async () => {
       await using scene = await startScene(redis);
 
-      stayBusy(12);
       await using locker = new Locker(scene.client);
+      using _ = stayBusy();
       const result = await locker.using('order', {ifUnavailable: () => 'fallback'}, () => 'locked');
 
       expect(result).to.equal('locked');
+    });
+
+    it(`gets its fallback if all servers are silent, with ${redis.title}`, async () => {
+      await using scene = await startScene(redis);
+      scene.sentinel.fallSilent();
+      await scene.old.pause();
+
+      await using locker = new Locker(scene.client);
+      using _ = stayBusy();
+      const options = {timeoutMs: 4000, ifUnavailable: () => 'fallback'};
+      const result = await locker.using('order', options, () => 'locked');
+      await scene.old.resume();
+
+      expect(result).to.equal('fallback');
     });
   }
 });

@@ -40,6 +40,8 @@ export interface Announcer {
   announce(port: number, host?: string): Promise<void>;
   /** Names a port, and publishes the last step. */
   switchTo(port: number): Promise<void>;
+  /** Answers no command from now on. */
+  fallSilent(): void;
   stop(): void;
 }
 
@@ -51,6 +53,7 @@ export async function startAnnouncer(
 ): Promise<Announcer> {
   let port = String(firstPort);
   let listings = 0;
+  let isSilent = false;
   const sockets = new Set<Socket>();
   const listeners = new Set<Socket>();
   const replicaFacts = {ip: ownHost, port: `${replica.port}`, runid: replica.runId, flags: 'slave'};
@@ -75,6 +78,7 @@ export async function startAnnouncer(
   const server = createServer((socket) => {
     sockets.add(socket.setNoDelay().on('error', () => {}));
     socket.on('data', (data) => {
+      if (isSilent) return;
       const commands = String(data)
         .toLowerCase()
         .split(/(?=\*\d+\r\n)/);
@@ -114,6 +118,7 @@ export async function startAnnouncer(
       name(nextPort);
       return announce(nextPort);
     },
+    fallSilent: () => void (isSilent = true),
     stop(): void {
       server.close();
       for (const socket of sockets) socket.destroy();
