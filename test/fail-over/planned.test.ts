@@ -9,6 +9,7 @@ import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
+import {haveReplicated} from '../support/servers/start-replicated.js';
 import {startSentinel} from '../support/servers/start-sentinel.js';
 import {until} from '../support/until.js';
 import {expectUnharmed, failOverUnderLoad} from './support/clients-under-load.js';
@@ -101,6 +102,8 @@ describe('a planned fail-over', () => {
       const locks = await Promise.all(
         lockers.map((locker, index) => locker.acquire(at(names, index))),
       );
+      // Sentinel may promote either replica, because it does not know their latest offsets.
+      await haveReplicated(group.master, 2);
 
       const sentinel = new Redis(at(group.sentinels, 0).url, {
         enableReadyCheck: false,
