@@ -10,9 +10,10 @@ import {at} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {startReplicated} from '../support/servers/start-replicated.js';
-import {connecting} from './support/clients.js';
+import {connecting, type Library} from './support/clients.js';
 import {closing} from './support/closing.js';
-import {nodeRedisPackages} from './support/packages.js';
+import {isAtLeast, nodeRedisPackages} from './support/packages.js';
+import {atLeastOne} from './support/place.js';
 import {ProxiedCluster, TAGS} from './support/proxied-cluster.js';
 
 const [FIRST, , THIRD] = TAGS;
@@ -22,6 +23,10 @@ async function namesOf(locker: Locker): Promise<string[]> {
   for await (const {resource} of locker.list()) names.push(resource);
   return names;
 }
+
+/** docs/limits.md says that these versions need start-up nodes that do not hang. */
+const needsStartUpNodes = ({name}: Library): boolean =>
+  nodeRedisPackages.some((each) => each.title === name && !isAtLeast(each, '5.5'));
 
 describe('a locker on a Cluster', function () {
   this.timeout(180_000);
@@ -33,7 +38,9 @@ describe('a locker on a Cluster', function () {
       `keeps a lock on a dead connection beside a master that hangs, with ${library.name}`,
       async () => {
         await using cluster = await ProxiedCluster.start();
-        const locker = await cluster.usedLocker(library);
+        const {place} = cluster;
+        const addresses = atLeastOne(place.addresses.slice(needsStartUpNodes(library) ? 1 : 0));
+        const locker = await cluster.usedLocker(library, {...place, addresses});
         const lock = await locker.acquire(`${THIRD}held`, {ttlMs: 6000});
         at(cluster.proxies, 0).hold();
         locker.using(FIRST, () => {}).catch(() => {});

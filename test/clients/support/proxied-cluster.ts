@@ -51,8 +51,8 @@ export class ProxiedCluster implements AsyncDisposable {
   }
 
   /** Returns a locker that has used each master. It is closed together with the Cluster. */
-  async usedLocker(library: Library): Promise<Locker> {
-    const {client, close} = await library.open(this.place);
+  async usedLocker(library: Library, place: Place = this.place): Promise<Locker> {
+    const {client, close} = await library.open(place);
     const locker = new Locker(client);
     this.#closers.push(() => locker.close({waitMs: 0}), close);
     await Promise.all(tagsOf(this.proxies.length).map((tag) => locker.using(tag, () => {})));
