@@ -62,6 +62,8 @@ interface Application {
   connect(): Promise<unknown>;
   /** Makes the next login wait for `woken`, and resolves when the login waits. */
   stallLogin(): Promise<void>;
+  /** Makes the server close the client's connection. */
+  breakConnection(): Promise<unknown>;
   send(command: string, ...args: string[]): Promise<unknown>;
 }
 
@@ -88,6 +90,8 @@ function withIoredis({Redis}: IoredisPackage, retryMs: () => number): Applicatio
           resolve();
         });
       }),
+    breakConnection: async () =>
+      client.call('CLIENT', 'KILL', 'ID', await client.client('ID'), 'SKIPME', 'no'),
     send: (command, ...args) => client.call(command, args),
   };
 }
@@ -123,6 +127,8 @@ function withNodeRedis({createSentinel}: NodeRedisPackage, retryMs: () => number
     },
     connect: () => client.connect(),
     stallLogin: () => (stalled = new Deferred()).promise,
+    // With a `nodeAddressMap`, redis 5 replaces its connection every second, so an ID can be stale.
+    breakConnection: () => client.sendCommand(false, ['QUIT']),
     send: (command, ...args) => client.sendCommand(false, [command, ...args]),
   };
 }
@@ -175,14 +181,8 @@ class Cell {
       void this.#block();
     } else if (this.#state === 'reconnecting') {
       this.#nextRetryMs = setUp.reconnectMs;
-      // With a `nodeAddressMap`, redis 5 replaces its connection every second, so a kill can miss.
-      await until(async () => {
-        if (this.#nextRetryMs === undefined) return true;
-        const id = String(await application.send('CLIENT', 'ID'));
-        application.send('CLIENT', 'KILL', 'ID', id, 'SKIPME', 'no').catch(ignore);
-        await pass(100);
-        return false;
-      });
+      application.breakConnection().catch(ignore);
+      await until(() => this.#nextRetryMs === undefined);
     }
   }
 
