@@ -14,7 +14,9 @@ import {listeningLocker, startScene, untilBlocked} from './support/nat-scene.js'
 describe('a Sentinel client of the package redis behind a NAT', () => {
   before(ownServersOnly);
 
-  const together = concurrentTests();
+  // The package builds its command classes anew for each connection of a Sentinel client. All scenes
+  // at once would block the event loop for seconds.
+  const together = concurrentTests({atATime: 6});
 
   for (const redis of nodeRedisPackages) {
     together(`gets no lock of an old master after a long login, with ${redis.title}`, async () => {
