@@ -102,7 +102,7 @@ describe('a planned fail-over', () => {
       const locks = await Promise.all(
         lockers.map((locker, index) => locker.acquire(at(names, index))),
       );
-      // Sentinel may promote either replica, because it does not know their latest offsets.
+      // Sentinel may promote either replica, so both must have the locks.
       await haveReplicated(group.master, 2);
 
       const sentinel = new Redis(at(group.sentinels, 0).url, {
