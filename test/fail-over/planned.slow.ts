@@ -13,6 +13,7 @@ import {until} from '../support/until.js';
 import {expectUnharmed, failOverUnderLoad} from './support/clients-under-load.js';
 import {expectComplete, NO_RISK} from './support/counter.js';
 import {startClusterGroup} from './support/group.js';
+import {expectLocksSurvive} from './support/held-locks.js';
 import {PlannedGroup} from './support/planned-group.js';
 
 const libraries = connecting.map(({name}) => name);
@@ -53,6 +54,13 @@ describe('a planned fail-over under load, with the usual timers of Sentinel,', f
       for (const tally of tallies) expectComplete(tally, library);
     }
   });
+});
+
+describe('a planned fail-over', () => {
+  before(ownServersOnly);
+
+  it('takes no replicated lock that has the shortest TTL of docs/redis-setups.md', () =>
+    expectLocksSurvive(5000));
 });
 
 describe('a client whose locker was closed in a fail-over, and that has missed the way back,', function () {

@@ -3,22 +3,16 @@ import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 import {once} from 'node:events';
 
-import {connecting} from '../clients/support/clients.js';
-import {atLeastOne, SENTINEL_NAME} from '../clients/support/place.js';
+import {SENTINEL_NAME} from '../clients/support/place.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
-import {haveReplicated} from '../support/servers/start-replicated.js';
 import {startSentinel} from '../support/servers/start-sentinel.js';
-import {until} from '../support/until.js';
 import {expectUnharmed, failOverUnderLoad} from './support/clients-under-load.js';
+import {expectLocksSurvive} from './support/held-locks.js';
 import {PlannedGroup} from './support/planned-group.js';
 
-// The shortest TTL that docs/redis-setups.md allows for planned fail-overs. Renewals can fail for
-// about two seconds, until a replica follows the new master. A third of the TTL may already be gone
-// when the fail-over begins.
-const TTL_MS = 5000;
 const SILENCE_MS = 5000;
 
 describe('a planned fail-over', () => {
@@ -85,54 +79,9 @@ describe('a planned fail-over', () => {
     },
   );
 
-  // The old master goes on for ten seconds, and at first its other replica still confirms what it writes.
-  together(
-    'takes no lock with `replicas: 1` from its holder, whichever client that uses',
-    async () => {
-      await using group = await startSentinel(SENTINEL_NAME, SILENCE_MS, 2);
-      const place = {
-        topology: 'Sentinel',
-        addresses: atLeastOne(group.sentinels),
-        masters: [],
-        stop: async () => {},
-      } as const;
-      const clients = await Promise.all(connecting.map((library) => library.open(place)));
-      const lockers = clients.map(({client}) => new Locker(client, {ttlMs: TTL_MS, replicas: 1}));
-      const names = lockers.map(() => newName());
-      const locks = await Promise.all(
-        lockers.map((locker, index) => locker.acquire(at(names, index))),
-      );
-      // Sentinel may promote either replica, so both must have the locks.
-      await haveReplicated(group.master, 2);
-
-      const sentinel = new Redis(at(group.sentinels, 0).url, {
-        enableReadyCheck: false,
-        protocol: 2,
-      });
-      await sentinel.call('SENTINEL', 'FAILOVER', SENTINEL_NAME);
-      let promoted: Redis | undefined;
-      const replicas = group.replicas.map(({url}) => new Redis(url));
-      await until(async () => {
-        const roles = await Promise.all(replicas.map((replica) => replica.call('ROLE')));
-        promoted = replicas[roles.findIndex((role) => String(role).startsWith('master'))];
-        return promoted !== undefined;
-      });
-      const startedAt = performance.now();
-      await using other = new Locker(promoted ?? expect.fail('nobody was promoted'));
-      const taken: string[] = [];
-      await until(async () => {
-        for (const name of names) {
-          if ((await other.tryAcquire(name)) !== undefined) taken.push(name);
-        }
-        return performance.now() - startedAt > 1.5 * TTL_MS;
-      }, 3 * TTL_MS);
-      const releases = await Promise.all(locks.map((lock) => lock.release()));
-      await Promise.all(lockers.map((locker) => locker.close()));
-      for (const redis of [sentinel, ...replicas]) redis.disconnect();
-      await Promise.all(clients.map(({close}) => close()));
-
-      expect(taken).to.deep.equal([]);
-      expect(releases).to.not.include(false);
-    },
+  // Renewals fail until a replica follows the new master, which takes two seconds on an idle machine
+  // and twice as long on a busy one. planned.slow.ts has the shortest TTL that the manual allows.
+  together('takes no lock with `replicas: 1` from its holder, whichever client that uses', () =>
+    expectLocksSurvive(8000),
   );
 });
