@@ -59,7 +59,7 @@ describe('a planned fail-over under load, with the usual timers of Sentinel,', f
 describe('a planned fail-over', () => {
   before(ownServersOnly);
 
-  it('takes no replicated lock that has the shortest TTL of docs/redis-setups.md', () =>
+  it('takes no replicated lock at a TTL of 5 s, the shortest that the manual allows', () =>
     expectLocksSurvive(5000));
 });
 

@@ -1,15 +1,14 @@
 import {expect} from 'chai';
 
-import type {Opened} from '../../clients/support/clients.js';
 import {expectComplete} from './counter.js';
-import {underLoad, type Experience, type Promotion} from './load.js';
+import {underLoad, type Application, type Experience, type Promotion} from './load.js';
 
 export interface Scene {
   /** The names of client libraries, such as `ioredis 6`. */
   readonly libraries: readonly string[];
   /** The option of the lockers. */
   readonly replicas: number;
-  readonly open: (library: string) => Promise<Opened>;
+  readonly open: (library: string) => Promise<Application>;
   readonly failOver: () => Promise<Promotion>;
 }
 

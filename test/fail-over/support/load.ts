@@ -27,6 +27,12 @@ export interface Experience {
   readonly tallies: readonly Tally[];
 }
 
+/** The client of one process. */
+export interface Application extends Opened {
+  /** When a Sentinel client of `redis` has last chosen a master; undefined for other clients. */
+  readonly masterChangedAt?: number;
+}
+
 /** A fail-over that is over. */
 export interface Promotion {
   readonly master: Address;
@@ -35,7 +41,7 @@ export interface Promotion {
 
 /** Lets two processes, each with a client of its own, use locks until `event` is over and their sections succeed again. */
 export async function underLoad(
-  clients: readonly [Opened, Opened],
+  clients: readonly [Application, Application],
   replicas: number,
   event: () => Promise<Promotion>,
 ): Promise<Experience> {
@@ -124,7 +130,11 @@ export async function underLoad(
     await Promise.all([one.close({waitMs: 0}), other.close({waitMs: 0})]);
   }
   const {master, risk} = promotion;
-  const tallies = await Promise.all(counters.map((each) => each.tally(master, risk)));
+  // With `replicas`, locks do not wait until a client of `redis` has left the old master, and
+  // docs/limits.md says that its sections lose their writes meanwhile.
+  const movesAt = replicas === 0 ? [] : clients.flatMap((each) => each.masterChangedAt ?? []);
+  const riskOfWrites = {...risk, to: Math.max(risk.to, ...movesAt)};
+  const tallies = await Promise.all(counters.map((each) => each.tally(master, riskOfWrites)));
   const atRisk = [...doubles.values()].filter((time) => time >= risk.from && time <= risk.to);
   return {
     kept: locks.length,

@@ -2,7 +2,6 @@ import {Redis} from 'ioredis';
 import {once} from 'node:events';
 import {setImmediate as nextTurn, setTimeout as pass} from 'node:timers/promises';
 
-import type {Opened} from '../../clients/support/clients.js';
 import {ioredisPackages, nodeRedisPackages} from '../../clients/support/packages.js';
 import {SENTINEL_NAME, type Address} from '../../clients/support/place.js';
 import {at} from '../../support/nodes.js';
@@ -11,7 +10,7 @@ import {haveReplicated} from '../../support/servers/start-replicated.js';
 import {startSentinel, type SentinelGroup} from '../../support/servers/start-sentinel.js';
 import {until} from '../../support/until.js';
 import {now} from './counter.js';
-import type {Promotion} from './load.js';
+import type {Application, Promotion} from './load.js';
 
 const SILENCE_MS = 5000;
 
@@ -68,7 +67,7 @@ export class PlannedGroup implements AsyncDisposable {
   }
 
   /** Connects a client such as `redis 6`, with the settings that docs/redis-setups.md advises. */
-  async open(library: string): Promise<Opened> {
+  async open(library: string): Promise<Application> {
     const sentinels = this.#group.sentinels.map(({host, port}) => ({host, port}));
     const ioredis = ioredisPackages.find(({title}) => title === library);
     if (ioredis !== undefined) {
@@ -84,8 +83,12 @@ export class PlannedGroup implements AsyncDisposable {
       scanInterval: 1000,
     });
     client.on('error', () => {});
+    const application = {client, close: () => client.destroy(), masterChangedAt: 0};
+    client.on('topology-change', ({type}: {type: string}) => {
+      if (type === 'MASTER_CHANGE') application.masterChangedAt = now();
+    });
     await client.connect();
-    return {client, close: () => client.destroy()};
+    return application;
   }
 
   hurry(): Promise<void> {
