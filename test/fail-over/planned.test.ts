@@ -80,8 +80,8 @@ describe('a planned fail-over', () => {
   );
 
   // Renewals fail until a replica follows the new master, which takes two seconds on an idle machine
-  // and twice as long on a busy one. A third of the TTL may be gone before. planned.slow.ts has the
-  // shortest TTL that the manual allows.
+  // and twice as long on a busy one. A third of the TTL may be gone when the fail-over begins.
+  // planned.slow.ts has the shortest TTL that the manual allows.
   together('takes no lock with `replicas: 1` from its holder, whichever client that uses', () =>
     expectLocksSurvive(8000),
   );

@@ -29,7 +29,7 @@ export interface Experience {
 
 /** The client of one process. */
 export interface Application extends Opened {
-  /** When a Sentinel client of `redis` has last chosen a master; undefined for other clients. */
+  /** The `now()` at which a Sentinel client of `redis` has last chosen a master. */
   readonly masterChangedAt?: number;
 }
 
@@ -112,6 +112,10 @@ export async function underLoad(
   );
   const haveGrownSince = (time: number): boolean =>
     counters.every((each) => each.hasGrownSince(time));
+  // With `replicas`, locks do not wait until a client of `redis` has left the old master. Its sections
+  // read and write there meanwhile, so docs/limits.md allows lost updates, also with `guard`.
+  const movesAt = (): readonly number[] =>
+    replicas === 0 ? [] : clients.flatMap((each) => each.masterChangedAt ?? []);
   const running = [
     keep(),
     ...counters.flatMap((each) => [take(one, clients[0], each), take(other, clients[1], each)]),
@@ -123,17 +127,14 @@ export async function underLoad(
   try {
     promotion = await event();
     const overAt = now();
-    await until(() => haveGrownSince(overAt), 2 * TTL_MS);
+    await until(() => haveGrownSince(Math.max(overAt, ...movesAt())), 2 * TTL_MS);
   } finally {
     ended.abort();
     await Promise.all([...running, ...waiting]);
     await Promise.all([one.close({waitMs: 0}), other.close({waitMs: 0})]);
   }
   const {master, risk} = promotion;
-  // With `replicas`, locks do not wait until a client of `redis` has left the old master, and
-  // docs/limits.md says that its sections lose their writes meanwhile.
-  const movesAt = replicas === 0 ? [] : clients.flatMap((each) => each.masterChangedAt ?? []);
-  const riskOfWrites = {...risk, to: Math.max(risk.to, ...movesAt)};
+  const riskOfWrites = {...risk, to: Math.max(risk.to, ...movesAt())};
   const tallies = await Promise.all(counters.map((each) => each.tally(master, riskOfWrites)));
   const atRisk = [...doubles.values()].filter((time) => time >= risk.from && time <= risk.to);
   return {
