@@ -1,7 +1,5 @@
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
-import {rename} from 'node:fs/promises';
-import {join} from 'node:path';
 import {mock} from 'node:test';
 
 import {concurrentTests} from '../support/concurrent-tests.js';
@@ -10,89 +8,29 @@ import {at} from '../support/nodes.js';
 import {freePort} from '../support/servers/free-port.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
-import {startRedisNodes} from '../support/servers/start-redis-nodes.js';
 import {startRedis} from '../support/servers/start-redis.js';
-import {startTwemproxy, type Twemproxy} from '../support/servers/start-twemproxy.js';
 import {slotOf} from '../support/slot-of.js';
 import {cluster} from '../support/topologies.js';
 import {until} from '../support/until.js';
-import {callMain, COMMAND} from './support/call-main.js';
+import {callMain} from './support/call-main.js';
 import {newCertificate, type Certificate} from './support/certificate.js';
-import {copyBeside, holdfast, type Copy} from './support/holdfast.js';
+import {copiesWithEachClient, PACKAGES} from './support/each-client.js';
+import {holdfast} from './support/holdfast.js';
 
-const PACKAGES = ['ioredis', 'redis', 'redis5', 'iovalkey'];
-
-describe(`the command line with each of ${PACKAGES.join(', ')}`, function () {
-  // The first test may have to download twemproxy.
-  this.timeout(120_000);
-
-  let copies: readonly Copy[] = [];
-
+describe(`the command line with each of ${PACKAGES.join(', ')}`, () => {
   before(ownServersOnly);
 
-  before(async () => {
-    copies = await Promise.all(PACKAGES.map((name) => copyBeside(name)));
-    const modules = join(copies[PACKAGES.indexOf('redis5')]?.folder ?? '', 'node_modules');
-    await rename(join(modules, 'redis5'), join(modules, 'redis'));
-  });
-
-  after(() => Promise.all(copies.map((copy) => copy[Symbol.asyncDispose]())));
+  const copyWith = copiesWithEachClient();
 
   async function expectAdvice(url: string, advice: string, packages = PACKAGES): Promise<void> {
-    const chosen = packages.map((name) => at(copies, PACKAGES.indexOf(name)));
-    const all = await Promise.all(chosen.map((copy) => callMain([url], ['who', 'x'], copy)));
+    const all = await Promise.all(
+      packages.map((name) => callMain([url], ['who', 'x'], copyWith(name))),
+    );
     for (const one of all) {
       expect(one.code, one.stderr).to.equal(69);
       expect(one.stderr).to.contain(advice).and.not.contain('secret');
     }
   }
-
-  describe('behind twemproxy', () => {
-    let servers: readonly RedisServer[] = [];
-    let proxy: Twemproxy;
-    let url: string;
-
-    before(async () => {
-      servers = await startRedisNodes(2);
-      proxy = await startTwemproxy(servers, {hasHashTags: true});
-      url = `redis://${proxy.host}:${proxy.port}`;
-    });
-
-    after(async () => {
-      await proxy?.[Symbol.asyncDispose]();
-      await Promise.all(servers.map((server) => server.stop()));
-    });
-
-    for (const [index, client] of PACKAGES.entries()) {
-      const expectEnd = async (args: string[], code: number, text: string): Promise<void> => {
-        const one = await callMain([url], args, copies[index]);
-        expect(one.code, one.stderr).to.equal(code);
-        expect(one.stdout + one.stderr).to.contain(text);
-      };
-
-      it(`runs, shows and releases a lock, and says why it cannot list locks (${client})`, async () => {
-        const name = newName();
-        const args = ['run', name, '--hold-at-least', '5m', '--', ...COMMAND];
-
-        expect(await callMain([url], args, copies[index])).to.include({code: 0, hasRun: true});
-        await expectEnd(['run', name, '--wait', '300ms', '--', 'true'], 75, 'Somebody else holds');
-        await expectEnd(['who', name], 0, 'is held');
-        await expectEnd(['release', name, '--force'], 0, 'Took');
-        await expectEnd(['limit', name], 1, 'No calls are counted');
-        await expectEnd(['list'], 69, 'twemproxy');
-      });
-
-      it(`says that --replicas needs a command that the proxy lacks (${client})`, () =>
-        expectEnd(['run', newName(), '--replicas', '1', '--', 'true'], 69, 'WAIT'));
-    }
-
-    it('says that --cluster is wrong', async () => {
-      const one = await callMain([url], ['who', 'x', '--cluster']);
-
-      expect(one.code, one.stderr).to.equal(69);
-      expect(one.stderr).to.contain('remove --cluster');
-    });
-  });
 
   it('lists the locks and semaphores of a hash tag on the one server of a Cluster that has them', async () => {
     const topology = await cluster.get();

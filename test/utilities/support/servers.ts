@@ -1,41 +1,17 @@
 import type {SupportedClient} from 'holdfast/utilities';
 import {Redis} from 'ioredis';
 import {randomUUID} from 'node:crypto';
-import {findRedis, installed, type RedisSource} from '../../support/servers/find-redis.js';
+import {findRedis, type RedisSource} from '../../support/servers/find-redis.js';
 import type {RedisServer, StartOptions} from '../../support/servers/redis-server.js';
 
-// The first test may have to download a package.
-const fetchMs = 120_000;
-
-const places = {
-  'the Redis of all tests': findRedis,
-  'Redis 6.2': () => installed('redis-server=6.2'),
-  'Redis 8': () => installed('redis-server=8'),
-  'Valkey 9': () => installed('valkey-server=9'),
-};
-
-/** Registers tests that run on one server. */
-export function onServer(define: (server: ServerUnderTest) => void): void {
-  register('the Redis of all tests', define);
-}
-
-/** Registers tests that run on every kind of server. Those of a server that is not available are skipped. */
-export function onEachServer(define: (server: ServerUnderTest) => void): void {
-  for (const title of Object.keys(places) as (keyof typeof places)[]) {
-    describe(`on ${title}`, () => register(title, define));
-  }
-}
-
-function register(title: keyof typeof places, define: (server: ServerUnderTest) => void): void {
+/** Registers tests that run on one server, by default of the kind that all tests use. */
+export function onServer(
+  define: (server: ServerUnderTest) => void,
+  find: () => Promise<RedisSource> = findRedis,
+): void {
   const server = new ServerUnderTest();
 
-  before(async function () {
-    this.timeout(fetchMs);
-    const found = await places[title]().catch((error: unknown) =>
-      skip(this, `no ${title} to test with: ${String(error)}`),
-    );
-    await server.use(found);
-  });
+  before(async () => server.use(await find()));
   beforeEach(() => server.freshKeys());
   after(() => server.stop());
 

@@ -1,0 +1,27 @@
+import {rename} from 'node:fs/promises';
+import {join} from 'node:path';
+
+import {at} from '../../support/nodes.js';
+import {copyBeside, type Copy} from './holdfast.js';
+
+/** The folders in `node_modules` of the client packages that the command line can use. */
+export const PACKAGES: readonly string[] = ['ioredis', 'redis', 'redis5', 'iovalkey'];
+
+/**
+ * Copies holdfast beside each client package, for the tests of the enclosing `describe`. Returns a
+ * function that gives the copy for a package.
+ */
+export function copiesWithEachClient(): (name: string) => Copy {
+  let copies: readonly Copy[] = [];
+  const copyWith = (name: string): Copy => at(copies, PACKAGES.indexOf(name));
+
+  before(async () => {
+    copies = await Promise.all(PACKAGES.map((name) => copyBeside(name)));
+    const modules = join(copyWith('redis5').folder, 'node_modules');
+    await rename(join(modules, 'redis5'), join(modules, 'redis'));
+  });
+
+  after(() => Promise.all(copies.map((copy) => copy[Symbol.asyncDispose]())));
+
+  return copyWith;
+}

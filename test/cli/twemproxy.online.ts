@@ -1,0 +1,62 @@
+import {expect} from 'chai';
+
+import {newName} from '../support/names.js';
+import {ownServersOnly} from '../support/servers/own-servers-only.js';
+import type {RedisServer} from '../support/servers/redis-server.js';
+import {startRedisNodes} from '../support/servers/start-redis-nodes.js';
+import {startTwemproxy, type Twemproxy} from '../support/servers/start-twemproxy.js';
+import {callMain, COMMAND} from './support/call-main.js';
+import {copiesWithEachClient, PACKAGES} from './support/each-client.js';
+
+describe('the command line behind twemproxy', function () {
+  // The first test may have to download twemproxy.
+  this.timeout(120_000);
+
+  before(ownServersOnly);
+
+  const copyWith = copiesWithEachClient();
+  let servers: readonly RedisServer[] = [];
+  let proxy: Twemproxy;
+  let url: string;
+
+  before(async () => {
+    servers = await startRedisNodes(2);
+    proxy = await startTwemproxy(servers, {hasHashTags: true});
+    url = `redis://${proxy.host}:${proxy.port}`;
+  });
+
+  after(async () => {
+    await proxy?.[Symbol.asyncDispose]();
+    await Promise.all(servers.map((server) => server.stop()));
+  });
+
+  for (const client of PACKAGES) {
+    const expectEnd = async (args: string[], code: number, text: string): Promise<void> => {
+      const one = await callMain([url], args, copyWith(client));
+      expect(one.code, one.stderr).to.equal(code);
+      expect(one.stdout + one.stderr).to.contain(text);
+    };
+
+    it(`runs, shows and releases a lock, and says why it cannot list locks (${client})`, async () => {
+      const name = newName();
+      const args = ['run', name, '--hold-at-least', '5m', '--', ...COMMAND];
+
+      expect(await callMain([url], args, copyWith(client))).to.include({code: 0, hasRun: true});
+      await expectEnd(['run', name, '--wait', '300ms', '--', 'true'], 75, 'Somebody else holds');
+      await expectEnd(['who', name], 0, 'is held');
+      await expectEnd(['release', name, '--force'], 0, 'Took');
+      await expectEnd(['limit', name], 1, 'No calls are counted');
+      await expectEnd(['list'], 69, 'twemproxy');
+    });
+
+    it(`says that --replicas needs a command that the proxy lacks (${client})`, () =>
+      expectEnd(['run', newName(), '--replicas', '1', '--', 'true'], 69, 'WAIT'));
+  }
+
+  it('says that --cluster is wrong', async () => {
+    const one = await callMain([url], ['who', 'x', '--cluster']);
+
+    expect(one.code, one.stderr).to.equal(69);
+    expect(one.stderr).to.contain('remove --cluster');
+  });
+});
