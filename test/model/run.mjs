@@ -107,8 +107,10 @@ try {
   setPriority(constants.priority.PRIORITY_LOW);
   const [option, number] = process.argv.slice(2);
   const missing = ['spin', 'gcc'].filter((command) => !isInstalled(command));
-  if (missing.length > 0) console.log(`Skipped: ${missing.join(' and ')} not installed`);
-  else if (option === '--trace') trace(CHECKS[Number(number) - 1]);
+  if (missing.length > 0) {
+    console.error(`No model was checked. Install ${missing.join(' and ')} first.`);
+    process.exitCode = 1;
+  } else if (option === '--trace') trace(CHECKS[Number(number) - 1]);
   else runAll(CHECKS.filter(({isSlow}) => option === '--all' || !isSlow));
 } finally {
   rmSync(directory, {recursive: true});
