@@ -1,4 +1,4 @@
-import {cp, mkdtemp, readFile, rm, writeFile} from 'node:fs/promises';
+import {cp, mkdtemp, readFile, rename, rm, writeFile} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
 import {basename, delimiter, join} from 'node:path';
 
@@ -41,7 +41,8 @@ export class Example implements AsyncDisposable {
         filter: (path) => !LEFT_OVERS.has(basename(path)),
       });
       await example.#replaceVersions(versions);
-      await packInto(example.folder);
+      const tarball = await packInto(example.folder);
+      await rename(join(example.folder, tarball), join(example.folder, 'holdfast.tgz'));
       await example.run(['install', '--prefer-offline', '--no-audit', '--no-fund']);
       return example;
     } catch (error) {

@@ -16,6 +16,8 @@ export const TODAY: string = `${ROOT}.cache`;
 
 /** A released version, and what later versions must keep. */
 export interface Release {
+  /** The version in its package.json. */
+  readonly version: string;
   readonly commit: string;
   /** `API`: programs that use it. `stored data`: what it stores in Redis, so that it runs beside later versions. */
   readonly promises: readonly ('API' | 'stored data')[];
