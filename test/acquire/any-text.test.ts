@@ -5,6 +5,7 @@ import * as fc from 'fast-check';
 import {Locker} from 'holdfast';
 import {MemoryRedis, VirtualClock} from 'holdfast/testing';
 
+import {anyCharacter} from '../support/any-character.js';
 import {lockersOn} from '../support/lockers.js';
 import {newName} from '../support/names.js';
 import {at, keyOf} from '../support/nodes.js';
@@ -16,7 +17,7 @@ const RUNS = {seed: 31, numRuns: 60};
 const UNITS = ['a', 'b', '*', '?', '[', '^', '-', ']', '\\', '{', '}', ':', '😀'];
 
 /** Also halves of characters, which Redis does not store. */
-const anyText = fc.string({unit: fc.oneof(fc.string({unit: 'binary', maxLength: 1}), halves())});
+const anyText = fc.string({unit: fc.oneof(anyCharacter, halves())});
 
 function halves(): fc.Arbitrary<string> {
   return fc.integer({min: 0xd8_00, max: 0xdf_ff}).map((unit) => String.fromCharCode(unit));

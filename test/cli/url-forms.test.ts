@@ -9,6 +9,8 @@ import {createClient, type RedisClientOptions} from 'redis';
 
 import {nodesOf} from '#internal/cli/redis/nodes.js';
 
+import {anyCharacter} from '../support/any-character.js';
+
 interface Reading {
   readonly host: string | undefined;
   readonly port: number | undefined;
@@ -187,7 +189,7 @@ describe('the command line, ioredis and redis', () => {
 
   const syntax = fc.constantFrom(...'@:/?#&=%+,; \n"\''.split(''), 'redis://', 'a', '1');
   const text = fc.oneof(
-    fc.string({unit: 'binary', minLength: 1}),
+    fc.string({unit: anyCharacter, minLength: 1}),
     fc.string({unit: syntax, minLength: 1}),
   );
   const RUNS = {seed: 1, numRuns: 500};

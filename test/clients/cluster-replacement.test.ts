@@ -7,11 +7,14 @@ import {rejectionOf} from '../support/rejection.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startCluster} from '../support/servers/start-cluster.js';
 import {slotOf} from '../support/slot-of.js';
+import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {connecting} from './support/clients.js';
 import {closing} from './support/closing.js';
 import {placeOf} from './support/place.js';
 import {ProxiedCluster, TAGS} from './support/proxied-cluster.js';
+
+const clients = sweepOfClients(connecting);
 
 /** Keys of the first of three masters, in different hash slots. */
 const keys = Array.from({length: 100}, (_, index) => `key:${index}`).filter(
@@ -28,7 +31,7 @@ describe('the connection that stands in for a Cluster client at one master', () 
     const [fromId, toId] = await Promise.all([from.cluster('MYID'), to.cluster('MYID')]);
     const place = placeOf(cluster);
 
-    for (const [index, library] of connecting.entries()) {
+    for (const [index, library] of clients.entries()) {
       const key = at(keys, index);
       const slot = slotOf(key);
       const {client, close} = await library.open(place);
@@ -51,7 +54,7 @@ describe('the connection that stands in for a Cluster client at one master', () 
     await using cluster = await ProxiedCluster.start();
     const [near, far] = TAGS;
 
-    for (const library of connecting) {
+    for (const library of clients) {
       const {client, close} = await library.open(cluster.place);
       await Promise.all(TAGS.map((tag) => clientOf(client).send('GET', [tag])));
       const own = clientOf(client).replace?.('silent', near, () => {}) ?? expect.fail();
@@ -72,7 +75,7 @@ describe('the connection that stands in for a Cluster client at one master', () 
     const [near, , far] = TAGS;
 
     // ioredis keeps the command, and looks for the successor by itself.
-    for (const library of connecting.filter(({name}) => name.startsWith('redis'))) {
+    for (const library of clients.filter(({name}) => name.startsWith('redis'))) {
       const {client, close} = await library.open(cluster.place);
       await Promise.all(TAGS.map((tag) => clientOf(client).send('GET', [tag])));
       const own = clientOf(client).replace?.('silent', near, () => {}) ?? expect.fail();
@@ -96,7 +99,7 @@ describe('the connection that stands in for a Cluster client at one master', () 
     await from.cluster('SETSLOT', slotOf(key), 'MIGRATING', await to.cluster('MYID'));
     const target = at(cluster.proxies, 1);
 
-    for (const library of connecting) {
+    for (const library of clients) {
       const {client, close} = await library.open(cluster.place);
       await clientOf(client).send('GET', [key]);
       const own = clientOf(client).replace?.('silent', key, () => {}) ?? expect.fail();

@@ -5,6 +5,7 @@ import {Locker, QuorumError} from 'holdfast';
 import {newName} from '../support/names.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy, type Proxy} from '../support/servers/proxy.js';
+import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {libraries, type Library, type Opened} from './support/clients.js';
 import {places} from './support/place.js';
@@ -35,7 +36,9 @@ for (const {topology, start} of places) {
       await servers?.stop();
     });
 
-    for (const library of libraries.filter(({topologies}) => topologies.includes(topology))) {
+    for (const library of sweepOfClients(libraries).filter(({topologies}) =>
+      topologies.includes(topology),
+    )) {
       it(`nothing is lost, and nothing happens twice, with ${library.name}`, async () => {
         const {client, close, proxies} = await openThroughProxies(library, servers);
         await using locker = new Locker(client);

@@ -13,6 +13,7 @@ import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {startSentinel, type SentinelGroup} from '../support/servers/start-sentinel.js';
+import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {
   ioredisPackages,
@@ -34,7 +35,10 @@ const CLIENT_PERMISSIONS = [
 ];
 
 /** The packages that let holdfast read how they reach their sentinels. */
-const packages = [...ioredisPackages, ...nodeRedisPackages.filter((each) => isAtLeast(each, '6'))];
+const packages = sweepOfClients([
+  ...ioredisPackages,
+  ...nodeRedisPackages.filter((each) => isAtLeast(each, '6')),
+]);
 
 /** A process with a locker on a Sentinel group. */
 class Application implements Disposable {

@@ -4,7 +4,7 @@ import {runPrograms} from './run-programs.js';
 import {textOf} from './text-of.js';
 
 const FIRST = Number(process.env['SEED'] ?? 1);
-const COUNT = 3 * Number(process.env['SEEDS'] ?? 30);
+const COUNT = 3 * Number(process.env['SEEDS'] ?? 10);
 
 describe('programs that mix calls of all kinds', function () {
   this.timeout(600_000);

@@ -8,6 +8,7 @@ import {setTimeout as pass} from 'node:timers/promises';
 import {nodeRedisPackages} from '../clients/support/packages.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
+import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {listeningLocker, startScene, untilBlocked} from './support/nat-scene.js';
 
@@ -16,9 +17,9 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
 
   // The package builds its command classes anew for each connection of a Sentinel client. All scenes
   // at once would block the event loop for seconds.
-  const together = concurrentTests({atATime: 6});
+  const together = concurrentTests({atATime: 3});
 
-  for (const redis of nodeRedisPackages) {
+  for (const redis of sweepOfClients(nodeRedisPackages)) {
     together(`gets no lock of an old master after a long login, with ${redis.title}`, async () => {
       await using scene = await startScene(redis);
       const {client, old, onOld} = scene;

@@ -8,6 +8,7 @@ import {
 } from 'holdfast';
 import {MemoryRedis, VirtualClock} from 'holdfast/testing';
 
+import {sweep} from '../support/sweeps.js';
 import {SlowServer} from './slow-server.js';
 
 // A section is an acquisition and a release, so the server gets through almost 100 in a second.
@@ -106,11 +107,14 @@ describe('a Redis that gets more requests than it can take', () => {
     expect(server.requests).to.be.at.most(2.1 * servedAt.length);
   });
 
-  for (const {timeoutMs, msPerLock, perSecond} of [
-    {timeoutMs: 1000, msPerLock: 10, perSecond: 200},
-    // Three replies of an overloaded server can take longer than this timeout.
-    {timeoutMs: 300, msPerLock: 2, perSecond: 420},
-  ]) {
+  for (const {timeoutMs, msPerLock, perSecond} of sweep(
+    [
+      {timeoutMs: 1000, msPerLock: 10, perSecond: 200},
+      // Three replies of an overloaded server can take longer than this timeout.
+      {timeoutMs: 300, msPerLock: 2, perSecond: 420},
+    ],
+    (_, index) => index === 0,
+  )) {
     it(`completes the calls of \`once\` that it begins within ${timeoutMs} ms, and blames no holder for the others`, async () => {
       const server = newServer(msPerLock);
       const locker = await newLocker([server.connect()], {timeoutMs});

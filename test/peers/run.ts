@@ -65,7 +65,7 @@ try {
   await Promise.all(ends.flat().map((spec) => createProject(folder, spec)));
   const mocha = spawn('npx', ['mocha', ...TEST_FILES, ...process.argv.slice(2)], {
     cwd: ROOT,
-    env: {...process.env, TEST_PEERS: folder},
+    env: {...process.env, TEST_PEERS: folder, SWEEPS: 'whole'},
     stdio: 'inherit',
   });
   const [exitCode] = (await once(mocha, 'exit')) as [number | null];

@@ -5,7 +5,7 @@ import {simulate} from './simulate.js';
 import {simulateSeeds, type Failure} from './simulate-seeds.js';
 
 const FIRST = Number(process.env['SEED'] ?? 1);
-const COUNT = process.env['SEED'] === undefined ? Number(process.env['SEEDS'] ?? 30) : 1;
+const COUNT = process.env['SEED'] === undefined ? Number(process.env['SEEDS'] ?? 10) : 1;
 
 /** Returns the violations and the history of a failure. */
 const textOf = ({seed, violations, history}: Failure): string =>

@@ -1,4 +1,5 @@
 import type * as holdfast from 'holdfast';
+import type * as election from 'holdfast/election';
 import {statSync} from 'node:fs';
 import {fileURLToPath} from 'node:url';
 
@@ -18,5 +19,9 @@ const canUseBundle =
  */
 export const PACKAGE: string = canUseBundle ? ROOT : `${ROOT}.cache/`;
 
-/** Loads `holdfast` from {@link PACKAGE}, for a process that imports nothing else of it. */
+/** Loads `holdfast` from {@link PACKAGE}, for a process that has no static import of it. */
 export const loadHoldfast = (): Promise<typeof holdfast> => import(`${PACKAGE}dist/index.js`);
+
+/** Loads `holdfast/election` in the same way. */
+export const loadElection = (): Promise<typeof election> =>
+  import(`${PACKAGE}dist/election/index.js`);

@@ -1,9 +1,12 @@
 // Holds a lock in an `await using` block until its parent disconnects, and closes the locker at
 // SIGTERM: node block.worker.js <url> <name> <who closes>
-import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 import {once} from 'node:events';
 import {setImmediate as nextTurn} from 'node:timers/promises';
+
+import {loadHoldfast} from '../../support/built-package.js';
+
+const {Locker} = await loadHoldfast();
 
 const [url = '', name = '', closer] = process.argv.slice(2);
 const redis = new Redis(url);

@@ -1,9 +1,12 @@
 // Holds two locks with `releaseOnExit` until it gets a signal. With "listens" as the last argument, it handles SIGTERM itself: its
 // section then needs some time to end. With "waits", it does the same and passes `waitMs` to `close`. With the name of a package, that wants to know when the process ends.
-import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 import {once} from 'node:events';
 import {setTimeout as delay} from 'node:timers/promises';
+
+import {loadHoldfast} from '../../support/built-package.js';
+
+const {Locker} = await loadHoldfast();
 
 const [url = '', name = '', listens] = process.argv.slice(2);
 const stopping = new AbortController();

@@ -1,10 +1,13 @@
 // A candidate in a process of its own, started as: node candidate.worker.js '{"place": …, "ledger": …, "name": …, "ttlMs": …}'
-import {Locker} from 'holdfast';
-import {LeaderElection, type LeadershipEndedError, type Term} from 'holdfast/election';
+import type {LeadershipEndedError, Term} from 'holdfast/election';
 import {Redis} from 'ioredis';
 import {setTimeout as delay} from 'node:timers/promises';
 
+import {loadElection, loadHoldfast} from '../../support/built-package.js';
 import {connectTo, type Place} from '../../support/place.js';
+
+const {Locker} = await loadHoldfast();
+const {LeaderElection} = await loadElection();
 
 export interface CandidateOptions {
   readonly place: Place;

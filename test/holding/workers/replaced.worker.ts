@@ -1,11 +1,13 @@
 // Holds a lock, or leads, until that is stolen: node replaced.worker.js '{"place": …, "name": …, "kind": …, "ttlMs": …}'
 // Sends `holds` when it can be notified of that, and then whether the lock was stolen, as the first listener of its signal learns it.
-import {Locker, LockLostError} from 'holdfast';
-import {LeaderElection} from 'holdfast/election';
 import {once} from 'node:events';
 import {setTimeout as pass} from 'node:timers/promises';
 
+import {loadElection, loadHoldfast} from '../../support/built-package.js';
 import {connectTo, type Place} from '../../support/place.js';
+
+const {Locker, LockLostError} = await loadHoldfast();
+const {LeaderElection} = await loadElection();
 
 export interface Replaced {
   readonly place: Place;

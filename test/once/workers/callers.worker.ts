@@ -1,9 +1,11 @@
 // Calls `once` many times at the same moment, prints the different results, and ends:
 // node callers.worker.js '{"place": …, "name": …, "callers": …, "processes": …}'
-import {Locker} from 'holdfast';
 
+import {loadHoldfast} from '../../support/built-package.js';
 import {connectTo, type Place} from '../../support/place.js';
 import {until} from '../../support/until.js';
+
+const {Locker} = await loadHoldfast();
 
 export interface Calls {
   readonly place: Place;

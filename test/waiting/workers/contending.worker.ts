@@ -1,8 +1,10 @@
 // Waits for a lock, prints when it has acquired it and its fencing token, and ends:
 // node contending.worker.js '{"place": …, "name": …}'
-import {Locker} from 'holdfast';
 
+import {loadHoldfast} from '../../support/built-package.js';
 import {connectTo, type Place} from '../../support/place.js';
+
+const {Locker} = await loadHoldfast();
 
 export interface Contention {
   readonly place: Place;

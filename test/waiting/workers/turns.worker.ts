@@ -1,8 +1,10 @@
 // A process that takes turns with others: node turns.worker.js '{"place": …, "ledger": …, "name": …, "turns": …}'
-import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 
+import {loadHoldfast} from '../../support/built-package.js';
 import {connectTo, type Place} from '../../support/place.js';
+
+const {Locker} = await loadHoldfast();
 
 export interface Task {
   readonly place: Place;
