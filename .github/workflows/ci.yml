@@ -4,7 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
-  # These two also run the long tests.
+  workflow_call:
+  # These two also run the long tests, the models, and every client on every server.
   schedule:
     - cron: '17 3 * * 1'
   workflow_dispatch:
@@ -17,6 +18,7 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  # All checks, on the oldest Node.js that the package supports.
   ci:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
@@ -41,3 +43,19 @@ jobs:
         timeout-minutes: 30
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         run: .ci/run --all
+
+  newer-node:
+    strategy:
+      fail-fast: false
+      matrix:
+        node: ['22', '24', current]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    container:
+      image: node:${{ matrix.node }}-bookworm
+      options: --init
+    steps:
+      - uses: actions/checkout@v6
+      - run: apt-get update && apt-get install --yes redis-server
+      - run: npm ci
+      - run: npm test
