@@ -7,15 +7,18 @@
 //                 moved, or because the master has a successor that the application does not know
 //   a scanner     serves a scan, as cluster-scanners.ts describes
 
+import {messageOf} from '../../../common/message-of.js';
 import {within} from '../../../common/within.js';
-import {explain} from '../../errors/explain.js';
 import type {Master, OwnConnection, Replacement, Sender} from '../client.js';
 import {ClusterScanners, type OwnCluster} from './cluster-scanners.js';
 import {firstKeyOf} from './key-arguments.js';
 import {reachMasterOf, roleOf} from './role.js';
 
-/** After these replies a command was not executed, and another server has its key. */
-const REDIRECTIONS: ReadonlySet<string | undefined> = new Set(['MOVED', 'ASK']);
+/**
+ * After these replies a command was not executed, and another server has its key. The last one comes
+ * from a server that was removed from the Cluster, which does not know where its keys have gone.
+ */
+const KEY_IS_ELSEWHERE = /^(?:MOVED|ASK|CLUSTERDOWN Hash slot not served)\b/;
 
 /**
  * If a master has answered no step of a login in this time, we also look for a successor. The time
@@ -70,7 +73,7 @@ export class ClusterReplacement implements Replacement {
       try {
         return await this.#direct.send(command, args);
       } catch (error) {
-        if (!REDIRECTIONS.has(explain(error)?.replyCode)) throw error;
+        if (!KEY_IS_ELSEWHERE.test(messageOf(error))) throw error;
       }
     }
     return (await this.#connectFollower()).send(command, args);

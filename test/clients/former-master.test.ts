@@ -1,0 +1,68 @@
+import {clientOf} from '#internal/redis/clients/index.js';
+import {expect} from 'chai';
+import {Locker} from 'holdfast';
+import {Redis} from 'ioredis';
+
+import {startClusterGroup} from '../fail-over/support/group.js';
+import {concurrentTests} from '../support/concurrent-tests.js';
+import {at} from '../support/nodes.js';
+import {ownServersOnly} from '../support/servers/own-servers-only.js';
+import {haveReplicated} from '../support/servers/start-replicated.js';
+import {sweepOfClients} from '../support/sweeps.js';
+import {until} from '../support/until.js';
+import {connecting} from './support/clients.js';
+import {closing} from './support/closing.js';
+import {nodeRedisPackages} from './support/packages.js';
+
+describe('a former master of a Cluster', () => {
+  const together = concurrentTests({atATime: 3});
+
+  before(ownServersOnly);
+
+  for (const {title, createCluster} of sweepOfClients(nodeRedisPackages)) {
+    together(`is left by a locker whose client has \`useReplicas\`, with ${title}`, async () => {
+      await using group = await startClusterGroup(1);
+      const {master, place} = group;
+      const replica = at(group.replicas, 0);
+      const admin = new Redis(master.url);
+      // The master names its replica only after that has reported some data.
+      await until(async () => (await admin.cluster('SLOTS'))[0]?.length === 4);
+      admin.disconnect();
+      const client = createCluster({
+        rootNodes: [{url: master.url}],
+        nodeAddressMap: {...place.natMap},
+        useReplicas: true,
+      }).on('error', () => {});
+      await client.connect();
+      using _ = closing(() => client.destroy());
+      await using locker = new Locker(client);
+
+      // The client keeps its read-only connection to the replica, whichever role that server has.
+      await group.handOver(replica);
+      await locker.using('order', () => {});
+      await haveReplicated(replica, 1);
+      await group.promote(master, true);
+      await haveReplicated(master, 1);
+
+      expect(await locker.using('order', () => 'locked')).to.equal('locked');
+    });
+  }
+
+  for (const library of sweepOfClients(connecting)) {
+    together(`is left by a stand-in after its removal, with ${library.name}`, async () => {
+      await using group = await startClusterGroup(1);
+      const {client, close} = await library.open(group.place);
+      await clientOf(client).send('GET', ['order']);
+      const own = clientOf(client).replace?.('silent', 'order', () => {}) ?? expect.fail();
+      const admin = new Redis(group.master.url);
+      using _ = closing(() => [admin.disconnect(), own.close(), close()]);
+      await own.ready;
+
+      await group.handOver(at(group.replicas, 0));
+      await own.send('SET', ['order', 'paid']);
+      await until(async () => (await admin.call('CLUSTER', 'RESET')) === 'OK');
+
+      expect(await own.send('GET', ['order'])).to.equal('paid');
+    });
+  }
+});
