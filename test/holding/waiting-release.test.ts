@@ -1,0 +1,45 @@
+// The release after a brief hold may wait for other requests. That must not change what it reports.
+import {expect} from 'chai';
+import {Locker, LockLostError} from 'holdfast';
+
+import {KEY, MemoryNodes} from '../support/memory-nodes.js';
+import {at} from '../support/nodes.js';
+import {rejectionOf} from '../support/rejection.js';
+
+describe('the release after a brief hold', () => {
+  const nodes = new MemoryNodes();
+
+  it('reports a loss although `maxHoldMs` has ended before its reply', async () => {
+    const process = nodes.start({}, nodes.all.slice(0, 1));
+    process.slow([0], {delayMs: 40});
+
+    const error = await rejectionOf(
+      process.run((locker) => locker.using('a', {maxHoldMs: 30}, () => nodes.send('DEL', KEY))),
+    );
+
+    expect(error).to.be.an.instanceOf(LockLostError);
+  });
+
+  it('reports no loss if a stall has made the locker send its acquisition twice', async () => {
+    const {clock} = nodes;
+    const redis = at(nodes.all, 0);
+    // The replies keep their order, and several come in one pass of the event loop.
+    const inOwnTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+    const locker = new Locker({
+      send: (command, args) => redis.send(command, args).finally(inOwnTurn),
+    });
+    await clock.until(locker.using('warm-up', () => {}));
+
+    redis.pause();
+    const sections: Promise<unknown>[] = [];
+    for (let index = 0; index < 10; index += 1) {
+      sections.push(locker.using(`order:${index}`, () => 'done').catch(String));
+      await clock.advance(100);
+    }
+    await clock.advance(50);
+    redis.resume();
+
+    expect(new Set(await clock.until(Promise.all(sections)))).to.deep.equal(new Set(['done']));
+    await clock.until(locker.close());
+  });
+});
