@@ -1,10 +1,11 @@
 import {expect} from 'chai';
 import {Locker, LockLostError, type Lock} from 'holdfast';
-import {setTimeout as pass} from 'node:timers/promises';
+import {once} from 'node:events';
 
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import {isGrowing} from '../support/is-growing.js';
+import {KEY, MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {at, fenceKeyOf, keyOf, Nodes} from '../support/nodes.js';
 
@@ -28,52 +29,9 @@ describe('a lock', () => {
   const ttlsOf = (key: string): Promise<number[]> =>
     Promise.all(nodes.direct.map((redis) => redis.pttl(key)));
 
-  it('is lost at the end of its TTL, before anybody else can acquire it, if it is not extended', async () => {
-    const name = newName();
-    const lock = await one.acquire(name, {ttlMs: 300, keepAlive: false});
-    const {signal} = lock;
-    const events: string[] = [];
-    signal.addEventListener('abort', () => events.push('lost'));
-
-    await using next = await other.acquire(name);
-    events.push('acquired');
-
-    expect(events).to.deep.equal(['lost', 'acquired']);
-    expect(lock.isHeld).to.equal(false);
-    expect(signal.reason).to.be.an.instanceOf(LockLostError);
-    expect(next.fence).to.be.above(lock.fence);
-  });
-
-  it('is extended until it is released', async () => {
-    const name = newName();
-    const lock = await one.acquire(name, {ttlMs: 300});
-
-    await pass(700);
-
-    expect(lock.isHeld).to.equal(true);
-    expect(lock.remainingMs).to.be.within(1, 300);
-    expect(await other.tryAcquire(name)).to.equal(undefined);
-    expect(await lock.release()).to.equal(true);
-  });
-
-  it('is lost after maxHoldMs, and free soon after', async () => {
-    const name = newName();
-    const lock = await one.acquire(name, {ttlMs: 300, maxHoldMs: 400});
-    const {signal} = lock;
-    const start = performance.now();
-
-    await until(() => signal.aborted);
-    const heldMs = performance.now() - start;
-    await using next = await other.acquire(name);
-
-    expect(heldMs).to.be.within(350, 1500);
-    expect(String(signal.reason)).to.include('held for 400 ms');
-    expect(next.fence).to.be.above(lock.fence);
-  });
-
   it('is never shortened by extend', async () => {
     const name = newName();
-    await using lock = await one.acquire(name, {ttlMs: 1000, keepAlive: false});
+    await using lock = await one.acquire(name, {keepAlive: false});
     await nodes.haveAll(keyOf(name), lock.token);
 
     await lock.extend(60_000);
@@ -139,18 +97,6 @@ describe('a lock', () => {
     expect(await nodes.count(keyOf(name))).to.equal(0);
   });
 
-  it('is lost at the next heartbeat when its key has another owner, and the release leaves that alone', async () => {
-    const name = newName();
-    const lock = await one.acquire(name, {ttlMs: 600});
-    await nodes.haveAll(keyOf(name), lock.token);
-    await Promise.all(nodes.direct.map((redis) => redis.set(keyOf(name), 'thief', 'PX', 9000)));
-
-    await until(() => lock.signal.aborted, 1000);
-
-    expect(await lock.release()).to.equal(false);
-    expect(await nodes.get(keyOf(name))).to.deep.equal(['thief', 'thief', 'thief']);
-  });
-
   it('is not released by an earlier holder', async () => {
     const name = newName();
     const stale = await one.acquire(name, {ttlMs: 250, keepAlive: false});
@@ -180,19 +126,6 @@ describe('a lock', () => {
     expect(tokens.size).to.equal(20);
   });
 
-  it('has a larger fencing token even after a node has lost its counters', async () => {
-    const name = newName();
-    const before = await one.acquire(name);
-    await before.release();
-    await nodes.redis(0).flushall();
-    // A lost counter starts again from the clock, in steps of 256 ms.
-    await pass(300);
-
-    await using lock = await other.acquire(name);
-
-    expect(lock.fence).to.be.above(before.fence);
-  });
-
   it('stores no key without a TTL, in any mode', async () => {
     const name = newName();
     const locks = [
@@ -218,5 +151,76 @@ describe('a lock', () => {
     await until(async () => (await nodes.count(fenceKeyOf(name))) === 3);
 
     for (const ms of await ttlsOf(fenceKeyOf(name))) expect(ms).to.be.within(1, 60_000);
+  });
+});
+
+describe('a lock, in virtual time', () => {
+  const nodes = new MemoryNodes();
+
+  it('is lost at the end of its TTL, before anybody else can acquire it, if it is not extended', async () => {
+    const lock = await nodes.start().run((one) => one.acquire('a', {ttlMs: 300, keepAlive: false}));
+    const {signal} = lock;
+    let lostAt = Infinity;
+    signal.addEventListener('abort', () => (lostAt = nodes.clock.monotonic()));
+
+    const next = await nodes.start().acquire();
+
+    expect(lostAt).to.be.within(250, 299);
+    expect(nodes.clock.monotonic()).to.be.at.least(300);
+    expect(lock.isHeld).to.equal(false);
+    expect(signal.reason).to.be.an.instanceOf(LockLostError);
+    expect(next.fence).to.be.above(lock.fence);
+  });
+
+  it('is extended until it is released', async () => {
+    const holder = nodes.start({ttlMs: 300});
+    const lock = await holder.acquire();
+
+    await nodes.clock.advance(700);
+
+    expect(lock.isHeld).to.equal(true);
+    expect(lock.remainingMs).to.be.within(1, 300);
+    expect(await nodes.start().run((other) => other.tryAcquire('a'))).to.equal(undefined);
+    expect(await holder.run(() => lock.release())).to.equal(true);
+  });
+
+  it('is lost after maxHoldMs, and free soon after', async () => {
+    const lock = await nodes.start().run((one) => one.acquire('a', {ttlMs: 300, maxHoldMs: 400}));
+    const {signal} = lock;
+
+    await nodes.clock.until(once(signal, 'abort'));
+    const lostAt = nodes.clock.monotonic();
+    const next = await nodes.start().acquire();
+
+    expect(lostAt).to.be.within(400, 410);
+    expect(String(signal.reason)).to.include('held for 400 ms');
+    expect(nodes.clock.monotonic() - lostAt).to.be.below(350);
+    expect(next.fence).to.be.above(lock.fence);
+  });
+
+  it('is lost at the next heartbeat when its key has another owner, and the release leaves that alone', async () => {
+    const holder = nodes.start({ttlMs: 600});
+    const lock = await holder.acquire();
+    const {signal} = lock;
+    await nodes.send('SET', KEY, 'thief', 'PX', '9000');
+
+    await nodes.clock.advance(210);
+
+    expect(signal.aborted).to.equal(true);
+    expect(await holder.run(() => lock.release())).to.equal(false);
+    expect(await nodes.send('GET', KEY)).to.deep.equal(['thief', 'thief', 'thief']);
+  });
+
+  it('has a larger fencing token even after a node has lost its counters', async () => {
+    const holder = nodes.start();
+    const before = await holder.acquire();
+    await holder.run(() => before.release());
+    at(nodes.all, 0).restart();
+    // A lost counter starts again from the clock, in steps of 256 ms.
+    await nodes.clock.advance(300);
+
+    const lock = await nodes.start().acquire();
+
+    expect(lock.fence).to.be.above(before.fence);
   });
 });

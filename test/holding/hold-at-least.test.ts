@@ -1,10 +1,10 @@
 import {expect} from 'chai';
 import {Locker, LockLostError} from 'holdfast';
-import {setTimeout as pass} from 'node:timers/promises';
 
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import {lockersOn} from '../support/lockers.js';
+import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {keyOf} from '../support/nodes.js';
 import {threeNodes} from '../support/topologies.js';
@@ -34,24 +34,6 @@ describe('a lock with holdAtLeastMs', () => {
     }
   });
 
-  it('cannot be acquired by anybody before that time is over, and then by waiters', async () => {
-    const name = newName();
-    const start = performance.now();
-    const lock = await lockers.one.acquire(name, {holdAtLeastMs: 500});
-    const waiting = [lockers.one, lockers.other].map((each) =>
-      each.using(name, ({fence}) => ({fence, atMs: performance.now() - start})),
-    );
-
-    const isReleased = await lock.release();
-    const attempt = await lockers.other.tryAcquire(name);
-    const turns = await Promise.all(waiting);
-
-    expect([isReleased, attempt]).to.deep.equal([true, undefined]);
-    // Servers and timers round.
-    expect(Math.min(...turns.map(({atMs}) => atMs))).to.be.above(495);
-    expect(Math.min(...turns.map(({fence}) => fence))).to.be.above(lock.fence);
-  });
-
   it('keeps writers out no longer when it is shared', async () => {
     const name = newName();
     const options = {mode: 'shared', ttlMs: 60_000} as const;
@@ -74,23 +56,11 @@ describe('a lock with holdAtLeastMs', () => {
 
   it('stays for exactly the rest of the time, whatever its TTL', async () => {
     const [long, short] = [newName('long'), newName('short')];
-    await lockers.one.using(long, {ttlMs: 500, holdAtLeastMs: 3_600_000}, () => {});
+    await lockers.one.using(long, {ttlMs: 10_000, holdAtLeastMs: 3_600_000}, () => {});
     await lockers.one.using(short, {ttlMs: 60_000, holdAtLeastMs: 5000}, () => {});
 
     await stays(long, 3_500_000, 3_600_000);
     await stays(short, 1, 5000);
-  });
-
-  it('is free as soon as it is released later than that', async () => {
-    const name = newName();
-    const lock = await lockers.one.acquire(name, {holdAtLeastMs: 1});
-    await pass(20);
-    const waiting = lockers.other.acquire(name);
-
-    await lock.release();
-
-    await using next = await waiting;
-    expect(next.fence).to.be.above(lock.fence);
   });
 
   it('stays when the work throws, when the lock is lost, and when its locker is closed', async () => {
@@ -126,15 +96,15 @@ describe('a lock with holdAtLeastMs', () => {
     // The lock is acquired as soon as two nodes have granted it.
     await until(async () => (await ttlsOf(keyOf(c))).length === 3);
     await Promise.all(
-      lockers.topology.direct.map((redis) => redis.set(keyOf(b), 'thief', 'PX', 300)),
+      lockers.topology.direct.map((redis) => redis.set(keyOf(b), 'thief', 'PX', 20_000)),
     );
 
     const isReleased = await lock.release();
 
     expect(isReleased).to.equal(false);
-    await until(async () => (await ttlsOf(keyOf(b))).length === 0);
     await stays(a, 20_000, 60_000);
     await stays(c, 20_000, 60_000);
+    await stays(b, 1, 20_000);
   });
 
   it('takes a whole number of milliseconds', async () => {
@@ -145,5 +115,37 @@ describe('a lock with holdAtLeastMs', () => {
     }
     const error = await rejectionOf(lockers.one.acquire('a', {holdAtLeastMs: '5' as never}));
     expect(error).to.be.an.instanceOf(TypeError);
+  });
+});
+
+describe('a lock with holdAtLeastMs, in virtual time', () => {
+  const nodes = new MemoryNodes();
+
+  it('cannot be acquired by anybody before that time is over, and then by waiters', async () => {
+    const [one, other] = [nodes.start(), nodes.start()];
+    const lock = await one.run((locker) => locker.acquire('a', {holdAtLeastMs: 500}));
+    const waiting = [one, other].map(({machine, locker}) =>
+      machine.run(() => locker.using('a', ({fence}) => ({fence, atMs: nodes.clock.monotonic()}))),
+    );
+
+    const isReleased = await one.run(() => lock.release());
+    const attempt = await other.run((locker) => locker.tryAcquire('a'));
+    const turns = await nodes.clock.until(Promise.all(waiting));
+
+    expect([isReleased, attempt]).to.deep.equal([true, undefined]);
+    expect(Math.min(...turns.map(({atMs}) => atMs))).to.be.within(500, 600);
+    expect(Math.min(...turns.map(({fence}) => fence))).to.be.above(lock.fence);
+  });
+
+  it('is free as soon as it is released later than that', async () => {
+    const [one, other] = [nodes.start(), nodes.start()];
+    const lock = await one.run((locker) => locker.acquire('a', {holdAtLeastMs: 100}));
+    const waiting = other.machine.run(() => other.locker.acquire('a'));
+    await nodes.clock.advance(200);
+
+    await one.run(() => lock.release());
+
+    const next = await nodes.clock.until(waiting, 20);
+    expect(next.fence).to.be.above(lock.fence);
   });
 });

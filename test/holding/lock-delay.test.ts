@@ -1,8 +1,7 @@
 import {expect} from 'chai';
 
-import {until} from '../support/until.js';
-import {inMs} from '../support/in-ms.js';
 import {lockersOn} from '../support/lockers.js';
+import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {keyOf} from '../support/nodes.js';
 import {threeNodes} from '../support/topologies.js';
@@ -10,49 +9,45 @@ import {threeNodes} from '../support/topologies.js';
 describe('a lock with lockDelayMs', () => {
   const lockers = lockersOn(threeNodes);
 
-  it('cannot be acquired for the delay after its TTL has expired', async () => {
+  it('keeps the delay through each extension', async () => {
     const name = newName();
-    let lostMs = 0;
+    const options = {ttlMs: 10_000, lockDelayMs: 100_000, keepAlive: false};
+    await using lock = await lockers.one.acquire(name, options);
 
-    const tookMs = await inMs(async () => {
-      const lock = await lockers.one.acquire(name, {
-        ttlMs: 300,
-        lockDelayMs: 500,
-        keepAlive: false,
-      });
-      lostMs = lock.remainingMs;
-      await (await lockers.other.acquire(name)).release();
-    });
+    await lock.extend(50_000);
+    const ttls = await Promise.all(lockers.topology.direct.map((redis) => redis.pttl(keyOf(name))));
 
-    expect(lostMs).to.be.within(1, 300);
-    expect(tookMs).to.be.within(795, 2000);
+    expect(Math.max(...ttls)).to.be.within(120_000, 150_000);
+    expect(lock.remainingMs).to.be.within(1, 50_000);
+  });
+});
+
+describe('a lock with lockDelayMs, in virtual time', () => {
+  const nodes = new MemoryNodes();
+
+  it('cannot be acquired for the delay after its TTL has expired', async () => {
+    const options = {ttlMs: 300, lockDelayMs: 500, keepAlive: false};
+    const {remainingMs} = await nodes.start().run((locker) => locker.acquire('a', options));
+
+    await nodes.start().acquire();
+
+    expect(remainingMs).to.be.within(1, 300);
+    expect(nodes.clock.monotonic()).to.be.within(800, 900);
   });
 
   it('is free at once when it is released, also after it was lost', async () => {
-    const name = newName();
+    const [one, other] = [nodes.start({timeoutMs: 100}), nodes.start({timeoutMs: 100})];
     const options = {ttlMs: 300, lockDelayMs: 60_000, keepAlive: false};
-    const held = await lockers.one.acquire(name, options);
-    await held.release();
-    const lost = await lockers.other.acquire(name, {...options, timeoutMs: 1000});
-    await until(() => !lost.isHeld);
+    await one.run(async (locker) => (await locker.acquire('a', options)).release());
+    const lost = await other.run((locker) => locker.acquire('a', options));
+    await nodes.clock.advance(400);
+    expect(lost.isHeld).to.equal(false);
 
-    const during = await lockers.one.tryAcquire(name);
-    await lost.release();
-    await using next = await lockers.one.acquire(name, {timeoutMs: 1000});
+    const during = await one.run((locker) => locker.tryAcquire('a'));
+    await other.run(() => lost.release());
+    const next = await one.acquire();
 
     expect(during).to.equal(undefined);
     expect(next.isHeld).to.equal(true);
-  });
-
-  it('keeps the delay through each extension', async () => {
-    const name = newName();
-    const options = {ttlMs: 1000, lockDelayMs: 10_000, keepAlive: false};
-    await using lock = await lockers.one.acquire(name, options);
-
-    await lock.extend(5000);
-    const ttls = await Promise.all(lockers.topology.direct.map((redis) => redis.pttl(keyOf(name))));
-
-    expect(Math.max(...ttls)).to.be.within(12_000, 15_000);
-    expect(lock.remainingMs).to.be.within(1, 5000);
   });
 });
