@@ -28,7 +28,7 @@ describe('fencing tokens of three nodes', () => {
       lockers.map(async (locker, seed) => {
         for (let turn = 0; turn < 8; turn += 1) {
           nodes.proxy((seed + turn) % 3).delay((seed * 7 + turn) % 3);
-          await locker.using(name, {ttlMs: 2000}, ({fence}) => fences.push(fence));
+          await locker.using(name, ({fence}) => fences.push(fence));
         }
       }),
     );
@@ -40,10 +40,10 @@ describe('fencing tokens of three nodes', () => {
   it('are the largest of all counters, to which those of a quorum are raised', async () => {
     const far = 8_000_000_000_000_000;
     for (const ahead of [0, 1, 2]) {
-      await using locker = new Locker(nodes.connectThroughProxies(), {nodeTimeoutMs: 1000});
+      await using locker = new Locker(nodes.connectThroughProxies());
       const name = newName();
       // The node that is ahead is always among those that reply first.
-      nodes.proxy((ahead + 1) % 3).delay(30);
+      nodes.proxy((ahead + 1) % 3).hold();
       await nodes.redis(ahead).set(fenceKeyOf(name), far);
 
       const {fence} = await locker.acquire(name);
@@ -58,11 +58,8 @@ describe('fencing tokens of three nodes', () => {
   it('keep growing without the node that was ahead', async () => {
     const name = newName();
     const far = 8_500_000_000_000_000;
-    await using locker = new Locker(nodes.connectThroughProxies(), {
-      ttlMs: 3000,
-      nodeTimeoutMs: 500,
-    });
-    nodes.proxy(2).delay(50);
+    await using locker = new Locker(nodes.connectThroughProxies());
+    nodes.proxy(2).hold();
     await nodes.redis(0).set(fenceKeyOf(name), far);
     const first = await locker.acquire(name);
     await first.release();
@@ -71,6 +68,7 @@ describe('fencing tokens of three nodes', () => {
 
     nodes.proxy(0).hold();
     const second = await locker.acquire(name);
+    nodes.heal();
 
     expect(first.fence).to.equal(far + 1);
     expect(second.fence).to.be.above(first.fence);
@@ -83,7 +81,7 @@ describe('fencing tokens of three nodes', () => {
   ] as const) {
     it(`cannot be issued while the counter is ${counter} on ${spoiled} nodes: an error at once, and no lock`, async () => {
       const name = newName();
-      await using locker = new Locker(nodes.connect(), {ttlMs: 5000, nodeTimeoutMs: 1000});
+      await using locker = new Locker(nodes.connect(), {ttlMs: 60_000});
       const counters = nodes.direct.slice(0, spoiled);
       await Promise.all(counters.map((redis) => redis.set(fenceKeyOf(name), counter, 'EX', 60)));
 
@@ -92,7 +90,7 @@ describe('fencing tokens of three nodes', () => {
       expect(error).to.be.an.instanceOf(QuorumError);
       const {nodeErrors} = error as QuorumError;
       expect(new Set(nodeErrors.map(({replyCode}) => replyCode))).to.deep.equal(new Set(['FENCE']));
-      await until(async () => (await nodes.count(keyOf(name))) === 0, 1500);
+      await until(async () => (await nodes.count(keyOf(name))) === 0);
     });
   }
 
@@ -105,12 +103,12 @@ describe('fencing tokens of three nodes', () => {
   for (const [kind, spoil] of Object.entries(spoilers)) {
     it(`do not cost a lock that is held when their counters turn into ${kind}`, async () => {
       const name = newName();
-      await using locker = new Locker(nodes.connect(), {ttlMs: 5000, nodeTimeoutMs: 1000});
+      await using locker = new Locker(nodes.connect(), {ttlMs: 60_000});
       const lock = await locker.acquire(name);
       await nodes.haveAll(keyOf(name), lock.token);
       await Promise.all(nodes.direct.map((redis) => spoil(redis, fenceKeyOf(name))));
 
-      await lock.extend(20_000);
+      await lock.extend(120_000);
       const {isHeld} = lock;
       const released = await lock.release();
 

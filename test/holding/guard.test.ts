@@ -3,8 +3,9 @@ import {Locker, LockLostError, NodeError, QuorumError, type GuardedCommand} from
 import type {Redis} from 'ioredis';
 
 import {rejectionOf} from '../support/rejection.js';
+import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
-import {keyOf, Nodes} from '../support/nodes.js';
+import {at, keyOf, Nodes} from '../support/nodes.js';
 import {cluster, threeNodes} from '../support/topologies.js';
 
 describe('a guarded command', () => {
@@ -107,16 +108,17 @@ describe('a guarded command', () => {
 
   it('is not executed when it arrives after somebody else has acquired the lock', async () => {
     const [key, name] = [newName(), newName()];
-    await using one = new Locker(nodes.connectThroughProxies(), {ttlMs: 500, nodeTimeoutMs: 50});
+    await using one = new Locker(nodes.connectThroughProxies());
     const lock = await one.acquire(name, {keepAlive: false});
     await lock.guard.run([['SET', key, 'in time']]);
 
     nodes.proxy(0).hold('toServer');
     const writing = rejectionOf(lock.guard.run([['SET', key, 'late']]));
+    await redis.del(keyOf(name));
     await using next = await locker.acquire(name);
     nodes.heal();
 
-    expect(await writing).to.be.an.instanceOf(Error);
+    expect(await writing).to.be.an.instanceOf(LockLostError);
     // Whatever was held up has been executed before this is.
     await one.using(newName(), () => {});
     expect(await redis.get(key)).to.equal('in time');
@@ -187,20 +189,6 @@ describe('a guarded command', () => {
     expect(await redis.exists(key)).to.equal(0);
   });
 
-  it('rejects without a reply code when it may have been executed', async () => {
-    const key = newName();
-    await using one = new Locker(nodes.connectThroughProxies(), {ttlMs: 500, nodeTimeoutMs: 50});
-    // The first guarded command of a client waits for the probe for a proxy.
-    await one.using(newName(), {ttlMs: 30_000}, ({guard}) => guard.run([['GET', key]]));
-    const lock = await one.acquire(newName(), {keepAlive: false});
-    nodes.proxy(0).drop('toClient');
-
-    const error = await rejectionOf(lock.guard.run([['SET', key, 'done']]));
-
-    expect(error).to.be.an.instanceOf(NodeError).with.property('replyCode', undefined);
-    expect(await redis.get(key)).to.equal('done');
-  });
-
   it('is refused when its arguments are invalid', async () => {
     await using lock = await locker.acquire(newName());
     const bad = [undefined, 'GET', [['GET']], [['GET', 1]], [['SET', 'a', null]], ['GET']];
@@ -269,5 +257,23 @@ describe('a guarded command', () => {
 
     expect(error).to.be.an.instanceOf(TypeError);
     expect(String(error)).to.include('several nodes vote');
+  });
+});
+
+describe('a guarded command, in virtual time', () => {
+  const nodes = new MemoryNodes();
+
+  it('rejects without a reply code when it may have been executed', async () => {
+    const redis = at(nodes.all, 0);
+    const holder = nodes.start({ttlMs: 500, nodeTimeoutMs: 50}, [redis]);
+    // The first guarded command of a client waits for the probe for a proxy.
+    await holder.run((one) => one.using('b', ({guard}) => guard.run([['GET', 'key']])));
+    const {guard} = await holder.run((one) => one.acquire('a', {keepAlive: false}));
+    at(holder.links, 0).replies = {lossRate: 1};
+
+    const error = await rejectionOf(holder.run(() => guard.run([['SET', 'key', 'done']])));
+
+    expect(error).to.be.an.instanceOf(NodeError).with.property('replyCode', undefined);
+    expect(await redis.send('GET', ['key'])).to.equal('done');
   });
 });

@@ -14,6 +14,9 @@ import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {fenceKeyOf, keyOf} from '../support/nodes.js';
 
+/** A lock with this TTL is gone during a test only if it was released. */
+const LONG = {ttlMs: 60_000};
+
 /** Runs a program to its end, and returns what it prints. */
 async function outputOf(program: string, ...args: readonly string[]): Promise<string> {
   const path = fileURLToPath(new URL(program, import.meta.url));
@@ -39,20 +42,20 @@ describe('a critical section', () => {
   it('returns what its work returns, and holds the lock meanwhile', async () => {
     const name = newName();
 
-    const result = await own.locker.using(name, {ttlMs: 500}, async ({token, remainingMs}) => {
+    const result = await own.locker.using(name, LONG, async ({token, remainingMs}) => {
       await own.nodes.haveAll(keyOf(name), token);
       return remainingMs;
     });
 
-    expect(result).to.be.within(1, 500);
-    await until(async () => (await own.nodes.count(keyOf(name))) === 0, 1000);
+    expect(result).to.be.within(30_000, 60_000);
+    await until(async () => (await own.nodes.count(keyOf(name))) === 0);
   });
 
   it('throws the error of its work, also when the lock was lost, and releases the lock', async () => {
     const [name, mistake] = [newName(), new TypeError('of the work')];
 
     const errors = [
-      await rejectionOf(own.locker.using(name, () => Promise.reject(mistake))),
+      await rejectionOf(own.locker.using(name, LONG, () => Promise.reject(mistake))),
       await rejectionOf(
         own.locker.using(newName(), async (lock) => {
           await steal(lock);
@@ -62,7 +65,7 @@ describe('a critical section', () => {
     ];
 
     expect(errors).to.deep.equal([mistake, mistake]);
-    await until(async () => (await own.nodes.count(keyOf(name))) === 0, 1000);
+    await until(async () => (await own.nodes.count(keyOf(name))) === 0);
   });
 
   it('throws a LockLostError when the lock was lost, though its work was done', async () => {
