@@ -12,7 +12,7 @@ import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import type {Freeze} from './workers/freezing.worker.js';
 import {lockerWithNodes} from '../support/lockers.js';
-import {KEY, MemoryNodes} from '../support/memory-nodes.js';
+import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {at, keyOf} from '../support/nodes.js';
 import {oneNode} from '../support/topologies.js';
@@ -52,6 +52,13 @@ const abortedAt = ({signal}: Lock): Promise<number> =>
     signal.addEventListener('abort', () => resolve(performance.now()));
   });
 
+/** Acquires and releases a lock, and resolves to whether it was held in between. */
+const take = ({machine, locker}: Process): Promise<boolean> =>
+  machine.run(async () => {
+    await using lock = await locker.acquire('a', {timeoutMs: 5000});
+    return lock.isHeld;
+  });
+
 describe('the loss of a lock', () => {
   const own = lockerWithNodes();
 
@@ -75,58 +82,6 @@ describe('the loss of a lock', () => {
     });
   }
 
-  it('is known immediately after the event loop was blocked', async () => {
-    const locks = [
-      await own.locker.acquire(newName(), {ttlMs: 300}),
-      await own.locker.acquire(newName(), {ttlMs: 300}),
-    ] as const;
-    const {signal} = locks[0];
-
-    block(700);
-    const seen = [signal.aborted, locks[0].isHeld, signal.aborted, locks[1].signal.aborted];
-
-    expect(seen).to.deep.equal([false, false, true, true]);
-    expect(() => locks[0].assertHeld()).to.throw(LockLostError);
-    expect(await rejectionOf(locks[0].extend())).to.be.an.instanceOf(LockLostError);
-  });
-
-  it('does not concern the locks that others wait for when the event loop was blocked before', async () => {
-    const contenders = [own.locker, new Locker(own.nodes.connect())];
-    const name = newName();
-    const held: boolean[] = [];
-    const take = async (each: Locker): Promise<void> => {
-      await using lock = await each.acquire(name, {ttlMs: 1000, timeoutMs: 5000});
-      held.push(lock.isHeld);
-    };
-    const takeAll = async (): Promise<unknown> =>
-      Promise.all([...contenders, ...contenders, ...contenders].map(take));
-    await takeAll();
-
-    block(1200);
-    await takeAll();
-    await contenders[1]?.close();
-
-    expect(held).to.deep.equal(Array.from({length: 12}, () => true));
-  });
-
-  it('is reported with its cause after the machine was suspended', async () => {
-    let sleptMs = 0;
-    const clocks = {monotonic: () => performance.now(), wall: () => Date.now() + sleptMs};
-    await using suspended = new Locker(own.nodes.connect(), {clocks});
-    const [one, other] = [await suspended.acquire(newName()), await suspended.acquire(newName())];
-    const {signal} = other;
-
-    sleptMs = 3_600_000;
-    const {isHeld} = one;
-    await until(() => signal.aborted, 2000);
-
-    expect(isHeld).to.equal(false);
-    expect(() => one.assertHeld()).to.throw(LockLostError, 'suspended');
-    expect(String(signal.reason)).to.match(
-      /suspended, or its clock set forwards, for 36000\d\d ms/,
-    );
-  });
-
   it('is not explained by a clock that was set forwards by less than was left', async () => {
     let aheadMs = 0;
     const clocks = {monotonic: () => performance.now(), wall: () => Date.now() + aheadMs};
@@ -146,67 +101,27 @@ describe('the loss of a lock', () => {
     expect(String(error)).to.not.include('suspended');
   });
 
-  it('is reported before the lease can end while all nodes hang', async () => {
-    using busy = new BusyLoop(1);
-    const ttlMs = 1000;
-    await using one = new Locker(own.nodes.connectThroughProxies(), {ttlMs, nodeTimeoutMs: 100});
-    const lock = await one.acquire(newName());
-    await lock.extend();
-    const validUntil = performance.now() + lock.remainingMs + ttlMs * 0.05;
-    const aborting = abortedAt(lock);
-
-    for (const proxy of own.nodes.proxies) proxy.hold();
-
-    const late = (await aborting) - validUntil;
-    expect(late).to.be.below(await busy.delayMs());
-    expect(lock.signal.reason).to.have.property('cause').that.is.an.instanceOf(QuorumError);
-  });
-
-  it('is not put down to a correction of the clock by some milliseconds', async () => {
-    let steppedMs = 0;
-    const clocks = {monotonic: () => performance.now(), wall: () => Date.now() + steppedMs};
-    await using one = new Locker(own.nodes.connectThroughProxies(), {ttlMs: 600, clocks});
-    const lock = await one.acquire(newName());
-    const aborting = abortedAt(lock);
-
-    for (const proxy of own.nodes.proxies) proxy.hold();
-    steppedMs = 12;
-    await aborting;
-
-    expect(String(lock.signal.reason)).to.include('could not be extended in time');
-  });
-
-  it('leaves the lock free for the next call, also right after the event loop was blocked', async () => {
-    const name = newName();
-    await own.locker.acquire(name, {ttlMs: 300});
-
-    block(600);
-    const next = await own.locker.tryAcquire(name);
-
-    expect(next?.isHeld).to.equal(true);
-    await next?.release();
-  });
-
   it('closes the connection for notifications, which nobody needs any more', async () => {
     const [client] = own.nodes.connect();
     if (client === undefined) throw new Error('Expected a client');
-    const count = async (): Promise<number> =>
-      String(await client.client('LIST'))
-        .trim()
-        .split('\n').length;
+    const connections = async (): Promise<string[]> =>
+      String(await client.client('LIST')).match(/^id=\d+/gm) ?? [];
     let sleptMs = 0;
     const clocks = {monotonic: () => performance.now(), wall: () => Date.now() + sleptMs};
     await using one = new Locker(client, {ttlMs: 100_000, clocks});
-    const before = await count();
+    // Connections of earlier tests may close meanwhile.
+    const before = new Set(await connections());
+    const hasNew = async (): Promise<boolean> =>
+      (await connections()).some((id) => !before.has(id));
     const lock = await one.acquire(newName(), {maxHoldMs: 20_000});
-    await until(async () => (await count()) > before);
+    await until(hasNew);
     // Subscribing causes extra ticks of the heartbeat, but a regular tick has to find the loss.
     await pass(200);
 
     // This step makes the next tick 20 s late. That is less than a quarter of the TTL, so the tick
     // itself finds the loss.
     sleptMs = 20_000;
-    await until(async () => (await count()) === before);
+    await until(async () => !(await hasNew()));
 
     expect(lock.isHeld).to.equal(false);
   });
@@ -228,6 +143,90 @@ describe('the loss of a lock', () => {
 
 describe('the loss of a lock, in virtual time', () => {
   const nodes = new MemoryNodes();
+
+  it('is known immediately after the event loop was blocked', async () => {
+    const holder = nodes.start({ttlMs: 300});
+    const locks = [await holder.acquire(), await holder.run((one) => one.acquire('b'))] as const;
+    const {signal} = locks[0];
+
+    holder.machine.freeze();
+    await nodes.clock.advance(700);
+    const seen = [signal.aborted, locks[0].isHeld, signal.aborted, locks[1].signal.aborted];
+    holder.machine.thaw();
+
+    expect(seen).to.deep.equal([false, false, true, true]);
+    expect(() => locks[0].assertHeld()).to.throw(LockLostError);
+    expect(await rejectionOf(holder.run(() => locks[0].extend()))).to.be.an.instanceOf(
+      LockLostError,
+    );
+  });
+
+  it('does not concern the locks that others wait for when the event loop was blocked before', async () => {
+    const contenders = [nodes.start(), nodes.start()];
+    const takeAll = (): Promise<boolean[]> =>
+      nodes.clock.until(Promise.all([...contenders, ...contenders, ...contenders].map(take)));
+    const before = await takeAll();
+
+    for (const {machine} of contenders) machine.freeze();
+    await nodes.clock.advance(1200);
+    for (const {machine} of contenders) machine.thaw();
+    const after = await takeAll();
+
+    expect([...before, ...after]).to.deep.equal(Array.from({length: 12}, () => true));
+  });
+
+  it('is reported with its cause after the machine was suspended', async () => {
+    const holder = nodes.start({ttlMs: 10_000});
+    const one = await holder.acquire();
+    const {signal} = await holder.run((locker) => locker.acquire('b'));
+
+    holder.machine.clocks.step(3_600_000);
+    const {isHeld} = one;
+    await nodes.clock.advance(200);
+
+    expect(isHeld).to.equal(false);
+    expect(() => one.assertHeld()).to.throw(LockLostError, 'suspended');
+    expect(String(signal.reason)).to.include(
+      'suspended, or its clock set forwards, for 3600000 ms',
+    );
+  });
+
+  it('is reported before the lease can end while all nodes hang', async () => {
+    const ttlMs = 1000;
+    const holder = nodes.start({ttlMs, nodeTimeoutMs: 100});
+    const lock = await holder.acquire();
+    const validUntil = nodes.clock.monotonic() + ttlMs * 0.99 - 2;
+    await holder.run(() => lock.extend());
+
+    for (const node of nodes.all) node.pause();
+
+    expect(await nodes.clock.until(abortedAt(lock))).to.be.below(validUntil);
+    expect(lock.signal.reason).to.have.property('cause').that.is.an.instanceOf(QuorumError);
+  });
+
+  it('is not put down to a correction of the clock by some milliseconds', async () => {
+    const holder = nodes.start({ttlMs: 600});
+    const lock = await holder.acquire();
+
+    for (const node of nodes.all) node.pause();
+    holder.machine.clocks.step(12);
+    await nodes.clock.until(abortedAt(lock));
+
+    expect(String(lock.signal.reason)).to.include('could not be extended in time');
+  });
+
+  it('leaves the lock free for the next call, also right after the event loop was blocked', async () => {
+    const {machine, locker} = nodes.start();
+    await nodes.clock.until(machine.run(() => locker.acquire('a', {ttlMs: 300})));
+
+    machine.freeze();
+    await nodes.clock.advance(600);
+    // The call comes before the timers that are overdue.
+    const trying = locker.tryAcquire('a');
+    machine.thaw();
+
+    expect((await nodes.clock.until(trying))?.isHeld).to.equal(true);
+  });
 
   it('is neither caused nor averted by an extension that was executed but not confirmed', async () => {
     const holder = nodes.start({nodeTimeoutMs: 50, ttlMs: 600});
@@ -272,21 +271,22 @@ describe('a process that was stopped while it held a lock', () => {
     const name = newName();
     const [ledger = ''] = place.urls;
     const book = new FencedResource(at(direct, 0), `ledger:${name}`);
-    const task: Freeze = {place, ledger, name, ttlMs: 600, freezeMs: 500};
+    const task: Freeze = {place, ledger, name, ttlMs: 600};
     const script = fileURLToPath(new URL('workers/freezing.worker.js', import.meta.url));
     const child = spawn(process.execPath, [script, JSON.stringify(task)], {
-      stdio: ['ignore', 'pipe', 'inherit'],
+      stdio: ['pipe', 'pipe', 'inherit'],
     });
+    using _ = {[Symbol.dispose]: () => child.kill('SIGKILL')};
     let output = '';
     child.stdout.on('data', (text: Buffer) => (output += text.toString()));
-    const exited = once(child, 'exit');
+    const exited = once(child, 'close');
     await until(() => output.endsWith('\n'), 15_000);
     await using locker = new Locker(topology.connect());
 
     child.kill('SIGSTOP');
     const next = await locker.acquire(name);
     const isWritten = await book.write(next.fence, 'next');
-    await pass(600);
+    child.stdin.end();
     child.kill('SIGCONT');
     await exited;
 

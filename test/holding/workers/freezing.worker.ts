@@ -1,11 +1,11 @@
-// Holds a lock and watches the clock in one unbroken run of code, so that no timer, signal or promise callback can run:
-// node freezing.worker.js '{"place": …, "ledger": …, "name": …, "ttlMs": …, "freezeMs": …}'
-// Prints the fencing token when it holds the lock. After a gap of `freezeMs` it prints what the lock says first, and whether
+// Holds a lock and waits for the end of its input in one unbroken run of code, so that no timer, signal or promise callback can run:
+// node freezing.worker.js '{"place": …, "ledger": …, "name": …, "ttlMs": …}'
+// Prints the fencing token when it holds the lock. At the end of its input it prints what the lock says first, and whether
 // a resource that checks fencing tokens accepted a write after that.
 import {Locker} from 'holdfast';
 import {FencedResource} from 'holdfast/utilities';
 import {Redis} from 'ioredis';
-import {writeSync} from 'node:fs';
+import {readFileSync, writeSync} from 'node:fs';
 
 import {connectTo, type Place} from '../../support/place.js';
 
@@ -15,21 +15,15 @@ export interface Freeze {
   readonly ledger: string;
   readonly name: string;
   readonly ttlMs: number;
-  readonly freezeMs: number;
 }
 
-const {place, ledger, name, ttlMs, freezeMs} = JSON.parse(process.argv[2] ?? '') as Freeze;
+const {place, ledger, name, ttlMs} = JSON.parse(process.argv[2] ?? '') as Freeze;
 const clients = connectTo(place);
 const lock = await new Locker(clients, {ttlMs}).acquire(name);
 const {signal} = lock;
 
-const giveUpAt = performance.now() + 20_000;
-let last = performance.now();
 writeSync(1, `${lock.fence}\n`);
-for (let now = last; now - last < freezeMs && now < giveUpAt;) {
-  last = now;
-  now = performance.now();
-}
+readFileSync(0);
 const before = signal.aborted;
 const {isHeld} = lock;
 const after = signal.aborted;
