@@ -35,13 +35,16 @@ describe('an election between processes', () => {
 
   it('keeps a leader whose event loop is blocked, with a worker', async () => {
     const topology = await oneNode.get();
-    await using locker = new Locker(topology.connect(), {ttlMs: 600});
+    await using locker = new Locker(topology.connect(), {ttlMs: 3300});
     const stop = new AbortController();
     const led: boolean[] = [];
 
     await new LeaderElection(locker, newName(), {keepAlive: 'worker'}).run(
       (term) => {
-        block(1200);
+        const validUntil = (): number => performance.now() + term.remainingMs;
+        const before = validUntil();
+        // Only the worker can renew the lock meanwhile. The margin is for the time between the two readings.
+        while (term.isLeader && validUntil() < before + 300) block(20);
         led.push(term.isLeader, !term.signal.aborted);
         stop.abort();
       },

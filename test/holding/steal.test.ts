@@ -6,7 +6,6 @@ import {setTimeout as pass} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 
 import {concurrentTests} from '../support/concurrent-tests.js';
-import {block} from '../support/block.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {rejectionOf} from '../support/rejection.js';
 import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
@@ -14,6 +13,8 @@ import {until} from '../support/until.js';
 import {lockersOn} from '../support/lockers.js';
 import {newName} from '../support/names.js';
 import {at, keyOf} from '../support/nodes.js';
+import {untilSubscribed} from '../support/subscribed.js';
+import {TimeJump} from './support/time-jump.js';
 import type {Replaced} from './workers/replaced.worker.js';
 import {layouts, oneNode} from '../support/topologies.js';
 
@@ -90,15 +91,21 @@ for (const layout of layouts) {
     });
 
     it('tells a section whose event loop was blocked at that time, by its release', async () => {
-      const {one, other, topology} = lockers;
+      const {other, topology} = lockers;
       const name = newName();
       const clients = topology.connect();
+      let blockedMs = 0;
+      const clocks = {
+        monotonic: () => performance.now() + blockedMs,
+        wall: () => Date.now() + blockedMs,
+      };
+      await using one = new Locker(clients, {clocks});
       const thief = await other.steal(newName(), long);
 
-      const section = one.using(name, {ttlMs: 300}, async () => {
+      const section = one.using(name, long, async () => {
         // No notification says so.
         await Promise.all(clients.map((redis) => redis.set(keyOf(name), thief.token, 'EX', 60)));
-        block(500);
+        blockedMs = 2 * long.ttlMs;
       });
 
       expect(await rejectionOf(section)).to.include({code: 'ERR_LOCK_LOST', isStolen: true});
@@ -359,7 +366,8 @@ describe('a process that was stopped while its lock was stolen', () => {
     together(`learns it as soon as it runs again, with a ${kind}`, async () => {
       const topology = await oneNode.get();
       await using locker = new Locker(topology.connect());
-      const task: Replaced = {place: topology.place, name: newName(), kind, ttlMs: 1000};
+      using jump = new TimeJump();
+      const task: Replaced = {place: topology.place, name: newName(), kind, jump: jump.path};
       const script = fileURLToPath(new URL('workers/replaced.worker.js', import.meta.url));
       const child = fork(script, [JSON.stringify(task)]);
       const messages: unknown[] = [];
@@ -367,9 +375,13 @@ describe('a process that was stopped while its lock was stolen', () => {
       const exited = once(child, 'exit', {signal: AbortSignal.timeout(20_000)});
       try {
         await until(() => messages.length > 0, 10_000);
+        const token = await at(topology.direct, 0).get(keyOf(task.name));
+        await untilSubscribed(topology, {token} as Lock);
         child.kill('SIGSTOP');
         await (await locker.steal(task.name)).release();
-        await pass(1500);
+        jump.happen();
+        // The next tick of its heartbeat must be overdue.
+        await pass(150);
         child.kill('SIGCONT');
         await exited;
       } finally {

@@ -2,16 +2,19 @@ import {spawn, type ChildProcessByStdio} from 'node:child_process';
 import type {Readable} from 'node:stream';
 import {fileURLToPath} from 'node:url';
 
+import {TimeJump} from '../../holding/support/time-jump.js';
 import type {CandidateOptions} from '../workers/candidate.worker.js';
 
 const worker = fileURLToPath(new URL('../workers/candidate.worker.js', import.meta.url));
 
 /** A candidate in a process of its own. */
-export class CandidateProcess {
+export class CandidateProcess implements Disposable {
   readonly child: ChildProcessByStdio<null, Readable, null>;
+  readonly jump: TimeJump = new TimeJump();
   #text = '';
 
-  constructor(candidature: CandidateOptions) {
+  constructor(options: Omit<CandidateOptions, 'jump'>) {
+    const candidature: CandidateOptions = {...options, jump: this.jump.path};
     this.child = spawn(process.execPath, [worker, JSON.stringify(candidature)], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
@@ -29,5 +32,10 @@ export class CandidateProcess {
       const [, fence] = /^leads (\d+)$/.exec(line) ?? [];
       return fence === undefined ? [] : [Number(fence)];
     });
+  }
+
+  [Symbol.dispose](): void {
+    this.child.kill('SIGKILL');
+    this.jump[Symbol.dispose]();
   }
 }

@@ -1,7 +1,9 @@
 import {expect} from 'chai';
+import {Locker} from 'holdfast';
+import {once} from 'node:events';
 
 import {newName} from '../../support/names.js';
-import {at} from '../../support/nodes.js';
+import {at, keyOf} from '../../support/nodes.js';
 import type {Layout} from '../../support/topologies.js';
 import {until} from '../../support/until.js';
 import {CandidateProcess} from './candidates.js';
@@ -9,13 +11,21 @@ import {CandidateProcess} from './candidates.js';
 /** Defines a test in which real processes take the lead from each other. */
 export function itReplacesLeaders(layout: Layout): void {
   it(`replaces leaders that are killed, stopped or resign, on ${layout.name}`, async () => {
-    const {place, direct} = await layout.get();
+    const topology = await layout.get();
+    const {place, direct} = topology;
     const redis = at(direct, 0);
     const name = newName();
     const [ledger = ''] = place.urls;
-    const candidates = [1, 2, 3].map(
-      () => new CandidateProcess({place, ledger, name, ttlMs: 1000}),
-    );
+    using first = new CandidateProcess({place, ledger, name});
+    using second = new CandidateProcess({place, ledger, name});
+    using third = new CandidateProcess({place, ledger, name});
+    const candidates = [first, second, third];
+    await using bystander = new Locker(topology.connect());
+    const expireLock = async (): Promise<void> => {
+      await Promise.all(direct.map((node) => node.del(keyOf(name))));
+      // The candidates expect the key to live for a minute. A request for the free lock wakes them.
+      await bystander.using(name, {ifBusy: 'skip'}, () => {});
+    };
     const fences: number[] = [];
     const nextLeader = async (): Promise<CandidateProcess> => {
       const isNext = ({terms}: CandidateProcess): boolean =>
@@ -33,8 +43,12 @@ export function itReplacesLeaders(layout: Layout): void {
 
     const killed = await nextLeader();
     killed.child.kill('SIGKILL');
+    await once(killed.child, 'exit');
+    await expireLock();
     const stopped = await nextLeader();
     stopped.child.kill('SIGSTOP');
+    stopped.jump.happen();
+    await expireLock();
     const resigned = await nextLeader();
     stopped.child.kill('SIGCONT');
     await until(() => stopped.said.includes(`checked ${fences[1]} lost`));
@@ -43,7 +57,6 @@ export function itReplacesLeaders(layout: Layout): void {
     await until(() => resigned.said.includes('has resigned'));
     const written = await redis.lrange(`fences:${name}`, 0, -1);
     const rejected = await redis.llen(`stale:${name}`);
-    for (const {child} of candidates) child.kill('SIGKILL');
 
     const end = [`aborted ${fences[2]} resigned`, `checked ${fences[2]} leads`, 'has resigned'];
     expect(resigned.said.filter((line) => end.includes(line))).to.deep.equal(end);

@@ -1,8 +1,9 @@
-// A candidate in a process of its own, started as: node candidate.worker.js '{"place": …, "ledger": …, "name": …, "ttlMs": …}'
+// A candidate in a process of its own, started as: node candidate.worker.js '{"place": …, "ledger": …, "name": …, "jump": …}'
 import type {LeadershipEndedError, Term} from 'holdfast/election';
 import {Redis} from 'ioredis';
 import {setTimeout as delay} from 'node:timers/promises';
 
+import {clocksOf} from '../../holding/support/time-jump.js';
 import {loadElection, loadHoldfast} from '../../support/built-package.js';
 import {connectTo, type Place} from '../../support/place.js';
 
@@ -14,7 +15,8 @@ export interface CandidateOptions {
   /** The Redis that the leader writes to. */
   readonly ledger: string;
   readonly name: string;
-  readonly ttlMs: number;
+  /** The path of a `TimeJump`. */
+  readonly jump: string;
 }
 
 // Rejects a fencing token that is smaller than the last one, and records it.
@@ -25,9 +27,10 @@ if fence > last then redis.call('RPUSH', KEYS[2], fence) end
 redis.call('SET', KEYS[1], fence)
 `;
 
-const {place, ledger, name, ttlMs} = JSON.parse(process.argv[2] ?? '') as CandidateOptions;
+const {place, ledger, name, jump} = JSON.parse(process.argv[2] ?? '') as CandidateOptions;
 const writes = new Redis(ledger);
-const election = new LeaderElection(new Locker(connectTo(place)), name, {ttlMs, pauseMs: 0});
+const locker = new Locker(connectTo(place), {clocks: clocksOf(jump)});
+const election = new LeaderElection(locker, name, {ttlMs: 60_000, pauseMs: 0});
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 let current: Term | undefined;

@@ -1,10 +1,10 @@
-// Holds a lock, or leads, until that is stolen: node replaced.worker.js '{"place": …, "name": …, "kind": …, "ttlMs": …}'
-// Sends `holds` when it can be notified of that, and then whether the lock was stolen, as the first listener of its signal learns it.
+// Holds a lock, or leads, until that is stolen: node replaced.worker.js '{"place": …, "name": …, "kind": …, "jump": …}'
+// Sends `holds` when it does, and then whether the lock was stolen, as the first listener of its signal learns it.
 import {once} from 'node:events';
-import {setTimeout as pass} from 'node:timers/promises';
 
 import {loadElection, loadHoldfast} from '../../support/built-package.js';
 import {connectTo, type Place} from '../../support/place.js';
+import {clocksOf} from '../support/time-jump.js';
 
 const {Locker, LockLostError} = await loadHoldfast();
 const {LeaderElection} = await loadElection();
@@ -13,16 +13,16 @@ export interface Replaced {
   readonly place: Place;
   readonly name: string;
   readonly kind: 'lock' | 'leader';
-  readonly ttlMs: number;
+  /** The path of a `TimeJump`. */
+  readonly jump: string;
 }
 
-const {place, name, kind, ttlMs} = JSON.parse(process.argv[2] ?? '') as Replaced;
+const {place, name, kind, jump} = JSON.parse(process.argv[2] ?? '') as Replaced;
 const clients = connectTo(place);
-const locker = new Locker(clients, {ttlMs});
+const locker = new Locker(clients, {ttlMs: 60_000, clocks: clocksOf(jump)});
 const terms = new LeaderElection(locker, name).terms();
 const {signal} = kind === 'lock' ? await locker.acquire(name) : ((await terms.next()).value ?? {});
 if (signal === undefined) throw new Error('Nobody leads');
-await pass(300);
 process.send?.('holds');
 await once(signal, 'abort');
 const reason: unknown = signal.reason;
