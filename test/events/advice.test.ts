@@ -9,21 +9,26 @@ const messageOf = async (promise: Promise<unknown>): Promise<string> =>
 
 describe('an error says what to do', () => {
   it('when somebody else holds the lock', async () => {
-    const redis = new MemoryRedis();
-    await using holder = new Locker(redis);
-    await using locker = new Locker(redis);
-    await holder.acquire('a');
+    using clock = new VirtualClock().install();
+    const redis = new MemoryRedis({clock});
+    const [holder, locker] = [new Locker(redis), new Locker(redis)];
+    await clock.until(holder.acquire('a'));
 
-    expect(await messageOf(locker.acquire('a', {timeoutMs: 50}))).to.include('Raise `timeoutMs`');
-    expect(await messageOf(holder.acquire('a', {timeoutMs: 1}))).to.include('`reentrant`');
+    const ofOther = await clock.until(messageOf(locker.acquire('a', {timeoutMs: 50})));
+    const ofHolder = await clock.until(messageOf(holder.acquire('a', {timeoutMs: 1})));
+
+    expect(ofOther).to.include('Raise `timeoutMs`');
+    expect(ofHolder).to.include('`reentrant`');
   });
 
   it('when the key of a lock never expires', async () => {
-    const redis = new MemoryRedis();
-    await using locker = new Locker(redis);
+    using clock = new VirtualClock().install();
+    const redis = new MemoryRedis({clock});
     await redis.send('SET', ['lock:a', 'other']);
 
-    expect(await messageOf(locker.acquire('a', {timeoutMs: 50}))).to.include('delete it');
+    const message = await clock.until(messageOf(new Locker(redis).acquire('a', {timeoutMs: 50})));
+
+    expect(message).to.include('delete it');
   });
 
   it('when a section would wait for itself', async () => {
@@ -45,7 +50,7 @@ describe('an error says what to do', () => {
     const rate = locker.rateLimit('a', {limit: 1, windowMs: 60_000});
     await rate.wait();
 
-    expect(await messageOf(rate.wait({timeoutMs: 1000}))).to.include('`retryAfterMs`');
+    expect(await messageOf(rate.wait({timeoutMs: 20_000}))).to.include('`retryAfterMs`');
   });
 
   it('when the key of a held lock is gone', async () => {

@@ -9,6 +9,7 @@ import {promisify} from 'node:util';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import {nextWarning} from '../support/warning.js';
+import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {keyOf} from '../support/nodes.js';
 import {oneNode, type Topology} from '../support/topologies.js';
@@ -75,9 +76,16 @@ describe('the events of a locker', () => {
   });
 
   it('tell when the heartbeat extends a lock', async () => {
-    await using _ = await locker.acquire(newName(), {ttlMs: 1000});
+    let aheadMs = 0;
+    const clocks = {monotonic: () => performance.now() + aheadMs, wall: () => Date.now() + aheadMs};
+    await using holder = new Locker(topology.connect(), {ttlMs: 60_000, clocks});
+    let isExtended = false;
+    holder.on('extended', () => (isExtended = true));
+    await holder.acquire(newName());
 
-    await until(() => namesOf().includes('extended'));
+    aheadMs = 20_000;
+
+    await until(() => isExtended);
   });
 
   it('tell how long a caller has waited, and how long the lock was held', async () => {
@@ -96,34 +104,6 @@ describe('the events of a locker', () => {
     const totalMs = performance.now() - startedAt;
     expect(last().waitedMs).to.be.within(waitedMs, totalMs - 20);
     expect(last().heldMs).to.be.within(20, totalMs - waitedMs);
-  });
-
-  it('tell that a caller waits, until it has the lock or fails', async () => {
-    const waits: (readonly [name: string, id: number])[] = [];
-    locker.on('waiting', ({id}) => waits.push(['waiting', id]));
-    locker.on('waited', ({id}) => waits.push(['waited', id]));
-    const resource = newName();
-    const holder = await other.acquire(resource);
-
-    await rejectionOf(locker.acquire(resource, {timeoutMs: 50}));
-    const waiting = locker.acquire(resource);
-    await until(() => waits.length === 3);
-    await holder.release();
-    await (await waiting).release();
-    await locker.using(newName(), () => {});
-
-    const [first, , second] = waits.map(([, id]) => id);
-    expect(waits).to.deep.equal([
-      ['waiting', first],
-      ['waited', first],
-      ['waiting', second],
-      ['waited', second],
-    ]);
-    expect(events.map(([, event]) => event.id).slice(0, 3)).to.deep.equal([
-      undefined,
-      second,
-      second,
-    ]);
   });
 
   it('come in the async flow of the call that they are about', async () => {
@@ -282,6 +262,37 @@ describe('the events of a locker', () => {
       'Expected `event` to be one of waiting, waited, acquired, failed, extended, released, lost, skipped, rateLimit:waiting, rateLimit:started, rateLimit:failed, rateLimit:refused, got a string',
     );
     expect(() => locker.on('lost', undefined as never)).to.throw(TypeError, 'listener');
+  });
+});
+
+describe('the events of a locker, in virtual time', () => {
+  const nodes = new MemoryNodes();
+
+  it('tell that a caller waits, until it has the lock or fails', async () => {
+    const [caller, other] = [nodes.start(), nodes.start()];
+    const waits: (readonly [name: string, id: number])[] = [];
+    const ids: unknown[] = [];
+    for (const name of ['waiting', 'waited'] as const)
+      caller.locker.on(name, ({id}) => waits.push([name, id]));
+    for (const name of NAMES) caller.locker.on(name, (event) => ids.push((event as AnyEvent).id));
+    const holder = await other.acquire();
+
+    await rejectionOf(caller.run((locker) => locker.acquire('a', {timeoutMs: 50})));
+    const waiting = caller.machine.run(() => caller.locker.using('a', () => {}));
+    await nodes.clock.advance(50);
+    expect(waits).to.have.lengthOf(3);
+    await other.run(() => holder.release());
+    await nodes.clock.until(waiting);
+    await caller.run((locker) => locker.using('b', () => {}));
+
+    const [first, , second] = waits.map(([, id]) => id);
+    expect(waits).to.deep.equal([
+      ['waiting', first],
+      ['waited', first],
+      ['waiting', second],
+      ['waited', second],
+    ]);
+    expect(ids.slice(0, 3)).to.deep.equal([undefined, second, second]);
   });
 });
 

@@ -1,30 +1,21 @@
 import {expect} from 'chai';
 import {Locker, type LockTimeoutError} from 'holdfast';
-import {Redis} from 'ioredis';
+import {MemoryRedis, VirtualClock} from 'holdfast/testing';
 
-import {newName} from '../support/names.js';
 import {rejectionOf} from '../support/rejection.js';
-import {startRedis} from '../support/servers/start-redis.js';
 
 describe('an error about a very long name', () => {
   it('has a short message, and the whole name in `resources`', async () => {
-    await using server = await startRedis();
-    const client = new Redis(server.url);
-    try {
-      const names = [`{long}${newName()}`.padEnd(100_000, 'x'), `{long}${newName()}`];
-      await using holder = new Locker(client);
-      await using waiter = new Locker(client);
-      await using _ = await holder.acquire(names);
+    using clock = new VirtualClock().install();
+    const redis = new MemoryRedis({clock});
+    const names = ['{long}'.padEnd(100_000, 'x'), '{long}short'];
+    await clock.until(new Locker(redis).acquire(names));
 
-      const error = (await rejectionOf(
-        waiter.acquire(names, {timeoutMs: 200}),
-      )) as LockTimeoutError;
+    const waiting = new Locker(redis).acquire(names, {timeoutMs: 200});
+    const error = (await clock.until(rejectionOf(waiting))) as LockTimeoutError;
 
-      expect(error.message.length).to.be.below(1000);
-      expect(error.message).to.contain('… (100000 characters)').and.contain(`"${names[1]}"`);
-      expect(error.resources).to.have.members(names);
-    } finally {
-      client.disconnect();
-    }
+    expect(error.message.length).to.be.below(1000);
+    expect(error.message).to.contain('… (100000 characters)').and.contain(`"${names[1]}"`);
+    expect(error.resources).to.have.members(names);
   });
 });

@@ -1,19 +1,31 @@
 import {expect} from 'chai';
 import {Locker, LockTimeoutError, type RedisClient} from 'holdfast';
+import {VirtualClock} from 'holdfast/testing';
 import {Redis} from 'ioredis';
 import {once} from 'node:events';
 import {inspect} from 'node:util';
 
-import {concurrentTests} from '../support/concurrent-tests.js';
-import {block} from '../support/block.js';
 import {rejectionOf} from '../support/rejection.js';
-import {until} from '../support/until.js';
+import {KEY, MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
-import {at, keyOf} from '../support/nodes.js';
+import {at} from '../support/nodes.js';
 import {oneNode, type Topology} from '../support/topologies.js';
 
 const messageOf = async (promise: Promise<unknown>): Promise<string> =>
   String(await rejectionOf(promise));
+
+/**
+ * Runs a call in virtual time, which stands still until a new real client has failed to connect.
+ * The timeout of the call therefore cannot come first.
+ */
+async function outlastingFailure<T>(client: Redis, call: () => Promise<T>): Promise<T> {
+  using clock = new VirtualClock().install();
+  const failed = once(client, 'error');
+  const calling = call();
+  await clock.advance(0);
+  await failed;
+  return await clock.until(calling);
+}
 
 describe('a lock that is printed', () => {
   it('shows what it locks and for how long, and not its token', async () => {
@@ -34,7 +46,6 @@ describe('a lock that is printed', () => {
 });
 
 describe('an error message', () => {
-  const together = concurrentTests();
   let topology: Topology;
   let admin: Redis;
 
@@ -43,76 +54,58 @@ describe('an error message', () => {
     admin = at(topology.direct, 0);
   });
 
-  together(
-    'has neither the password nor the command of a client, also when it is printed with its causes',
-    async () => {
-      await admin.acl('SETUSER', 'somebody', 'on', '>right', '~*', '+@all');
-      const password = 'a wrong password';
-      const client = new Redis(at(topology.place.urls, 0), {username: 'somebody', password});
-      client.on('error', () => {});
-      await using locker = new Locker(client);
+  it('has neither the password nor the command of a client, also when it is printed with its causes', async () => {
+    await admin.acl('SETUSER', 'somebody', 'on', '>right', '~*', '+@all');
+    const password = 'a wrong password';
+    const client = new Redis(at(topology.place.urls, 0), {username: 'somebody', password});
+    client.on('error', () => {});
+    await using locker = new Locker(client);
 
-      const error = await rejectionOf(locker.acquire(newName(), {timeoutMs: 300}));
-      client.disconnect();
-      await admin.acl('DELUSER', 'somebody');
-
-      expect(String(error)).to.match(/WRONGPASS/);
-      expect(inspect(error, {depth: Infinity, getters: true})).to.not.include(password);
-      expect(JSON.stringify(error)).to.not.include(password);
-    },
-  );
-
-  together('says that the lock is busy, also to callers who waited behind others', async () => {
-    const name = newName();
-    await using holder = new Locker(topology.connect());
-    await using locker = new Locker(topology.connect());
-    await holder.acquire(name);
-
-    const errors = await Promise.all(
-      [1, 2, 3].map(() => rejectionOf(locker.acquire(name, {timeoutMs: 300}))),
+    const error = await outlastingFailure(client, () =>
+      rejectionOf(locker.acquire(newName(), {timeoutMs: 300})),
     );
+    client.disconnect();
+    await admin.acl('DELUSER', 'somebody');
 
-    for (const error of errors) expect(error).to.be.an.instanceOf(LockTimeoutError);
+    expect(String(error)).to.match(/WRONGPASS/);
+    expect(inspect(error, {depth: Infinity, getters: true})).to.not.include(password);
+    expect(JSON.stringify(error)).to.not.include(password);
   });
 
-  together('says why there is no connection, however short the wait', async () => {
+  it('says why there is no connection, however short the wait', async () => {
     const client = new Redis({port: 1});
     client.on('error', () => {});
     await using locker = new Locker(client);
 
-    const messages = [
+    const messages = await outlastingFailure(client, async () => [
       await messageOf(locker.acquire(newName(), {timeoutMs: 300})),
       await messageOf(locker.acquire(newName(), {timeoutMs: 50})),
-    ];
+    ]);
     client.disconnect();
 
     for (const message of messages) expect(message).to.include('ECONNREFUSED');
   });
 
-  together(
-    'names the command that an ACL user lacks, and what else is wrong with its client',
-    async () => {
-      const user = {username: newName(), password: 'secret'};
-      const rules = ['reset', 'on', '>secret', 'allkeys', 'allchannels', '+@all', '-set'];
-      await admin.call('ACL', 'SETUSER', user.username, ...rules);
-      const {port, host} = admin.options;
-      const forbidden = new Redis({port, host, ...user} as {port: number; host: string});
-      const stranger = new Redis({port, host, ...user, password: 'wrong'} as {port: number});
-      const clients = [forbidden, stranger];
-      for (const client of clients) client.on('error', () => {});
-      const lockers = clients.map((client) => new Locker(client, {timeoutMs: 500}));
+  it('names the command that an ACL user lacks, and what else is wrong with its client', async () => {
+    const user = {username: newName(), password: 'secret'};
+    const rules = ['reset', 'on', '>secret', 'allkeys', 'allchannels', '+@all', '-set'];
+    await admin.call('ACL', 'SETUSER', user.username, ...rules);
+    const {port, host} = admin.options;
+    const forbidden = new Redis({port, host, ...user} as {port: number; host: string});
+    await using first = new Locker(forbidden);
+    const ofForbidden = await messageOf(first.acquire(newName()));
+    const stranger = new Redis({port, host, ...user, password: 'wrong'} as {port: number});
+    stranger.on('error', () => {});
+    await using second = new Locker(stranger, {timeoutMs: 500});
+    const ofStranger = await outlastingFailure(stranger, () =>
+      messageOf(second.acquire(newName())),
+    );
+    for (const client of [forbidden, stranger]) client.disconnect();
+    await admin.call('ACL', 'DELUSER', user.username);
 
-      const messages = await Promise.all(
-        lockers.map((locker) => messageOf(locker.acquire(newName()))),
-      );
-      await Promise.all(lockers.map((locker) => locker.close()));
-      for (const client of clients) client.disconnect();
-      await admin.call('ACL', 'DELUSER', user.username);
-
-      expect(messages[0]).to.match(/NOPERM the user needs permission to run .*\bSET\b/);
-      expect(messages[1]).to.include('WRONGPASS').and.to.include('check the user name');
-    },
-  );
+    expect(ofForbidden).to.match(/NOPERM the user needs permission to run .*\bSET\b/);
+    expect(ofStranger).to.include('WRONGPASS').and.to.include('check the user name');
+  });
 
   it('says that the same process has the lock', async () => {
     const name = newName();
@@ -123,11 +116,35 @@ describe('an error message', () => {
 
     expect(message).to.match(/it is held by this process\. If /);
   });
+});
+
+describe('an error message, in virtual time', () => {
+  const nodes = new MemoryNodes();
+
+  it('says that the lock is busy, also to callers who waited behind others', async () => {
+    await nodes.start().acquire();
+
+    const errors = await nodes
+      .start()
+      .run((locker) =>
+        Promise.all([1, 2, 3].map(() => rejectionOf(locker.acquire('a', {timeoutMs: 300})))),
+      );
+
+    for (const error of errors) expect(error).to.be.an.instanceOf(LockTimeoutError);
+  });
 
   it('says for how long the event loop was blocked when that has cost the lock', async () => {
-    await using locker = new Locker(topology.connect(), {ttlMs: 300});
+    let blockedMs = 0;
+    const {clock} = nodes;
+    const clocks = {
+      monotonic: () => clock.monotonic() + blockedMs,
+      wall: () => clock.wall() + blockedMs,
+    };
+    const holder = nodes.start({ttlMs: 300, clocks});
 
-    const message = await messageOf(locker.using(newName(), () => block(600)));
+    const message = await messageOf(
+      holder.run((locker) => locker.using('a', () => (blockedMs = 600))),
+    );
 
     expect(message).to.match(/event loop was blocked, .* for \d{3} ms; .*`keepAlive: "worker"`/);
   });
@@ -145,28 +162,29 @@ describe('a client that connects on demand', () => {
 });
 
 describe('a client that holds a request back', () => {
+  const nodes = new MemoryNodes();
+
   it('leaves no lock behind when it sends the acquisition after the release', async () => {
-    const topology = await oneNode.get();
-    const redis = at(topology.direct, 0);
-    const name = newName();
+    const redis = at(nodes.all, 0);
     const gate = new AbortController();
     let reply: unknown;
     const client: RedisClient = {
       async send(command, args) {
-        const isHeldBack = !gate.signal.aborted && args.includes(keyOf(name)) && args.length === 8;
-        if (!isHeldBack) return redis.call(command, ...args);
+        const isHeldBack = !gate.signal.aborted && args.includes(KEY) && args.length === 8;
+        if (!isHeldBack) return redis.send(command, args);
         await once(gate.signal, 'abort');
-        reply = await redis.call(command, ...args);
+        reply = await redis.send(command, args);
         return reply;
       },
     };
-    await using locker = new Locker(client, {ttlMs: 30_000, nodeTimeoutMs: 700});
-    await locker.using(newName('warm-up'), () => {});
-    await rejectionOf(locker.tryAcquire(name));
+    const locker = new Locker(client, {ttlMs: 30_000, nodeTimeoutMs: 700});
+    await nodes.clock.until(locker.using('warm-up', () => {}));
+    await nodes.clock.until(rejectionOf(locker.tryAcquire('a')));
 
     gate.abort();
-    await until(() => reply !== undefined);
+    await nodes.clock.advance(500);
 
-    await until(async () => (await redis.exists(keyOf(name))) === 0, 500);
+    expect(reply).to.not.equal(undefined);
+    expect(await redis.send('EXISTS', [KEY])).to.equal(0);
   });
 });

@@ -16,6 +16,7 @@ import {
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {HoldfastInstrumentation} from 'holdfast/opentelemetry';
+import {MemoryRedis, VirtualClock} from 'holdfast/testing';
 
 import {newName} from '../support/names.js';
 import {oneNode} from '../support/topologies.js';
@@ -144,13 +145,14 @@ describe('the instrumentation for OpenTelemetry', () => {
   });
 
   it('records how long a caller has waited in vain', async () => {
-    const resource = newName();
-    await using _ = await other.acquire(resource);
-    await rejectionOf(locker.acquire(resource, {timeoutMs: 500}));
+    using clock = new VirtualClock().install();
+    const redis = new MemoryRedis({clock});
+    await clock.until(new Locker(redis).acquire('a'));
+    await clock.until(rejectionOf(new Locker(redis).acquire('a', {timeoutMs: 500})));
 
     const [, timedOut] = finished('wait');
     expect(timedOut?.attributes['error.type']).to.equal('LockTimeoutError');
-    expect(msOf(timedOut?.duration ?? [0, 0])).to.be.at.least(499);
+    expect(msOf(timedOut?.duration ?? [0, 0])).to.be.within(499, 600);
   });
 
   it('records metrics, with attributes of your choice', async () => {
@@ -216,21 +218,20 @@ describe('the instrumentation for OpenTelemetry', () => {
   });
 
   it('measures for how long the oldest lock of each kind has been held', async () => {
-    const [first, second, report] = [newName('invoice'), newName('invoice'), newName('report')];
-    const startedAt = performance.now();
-    const lock = await locker.acquire(first);
-    const heldAt = performance.now();
-    await until(() => performance.now() - heldAt > 300);
-    await locker.acquire(second);
-    await locker.acquire(report);
+    using clock = new VirtualClock().install();
+    const holder = new Locker(new MemoryRedis({clock}));
+    const lock = await clock.until(holder.acquire('invoice:1'));
+    await clock.advance(2000);
+    await clock.until(Promise.all([holder.acquire('invoice:2'), holder.acquire('report:1')]));
+    await clock.advance(1000);
 
-    const during = Object.fromEntries(await oldest());
-    await lock.release();
-    const after = Object.fromEntries(await oldest());
+    const during = Object.fromEntries(await clock.until(oldest()));
+    await clock.until(lock.release());
+    const after = Object.fromEntries(await clock.until(oldest()));
 
-    expect(during['invoice']).to.be.within(0.3, (performance.now() - startedAt) / 1000);
-    expect(during['report']).to.be.below(during['invoice'] ?? 0);
-    expect(after['invoice']).to.be.below(during['invoice'] ?? 0);
+    expect(during['invoice']).to.be.closeTo(3, 0.01);
+    expect(during['report']).to.be.closeTo(1, 0.01);
+    expect(after['invoice']).to.be.closeTo(1, 0.01);
   });
 
   it('measures 0 when no lock of a kind is held any more', async () => {
@@ -267,11 +268,12 @@ describe('the instrumentation for OpenTelemetry', () => {
   });
 
   it('records rate limits', async () => {
-    const rate = locker.rateLimit(newName('api'), {limit: 1, windowMs: 500});
-    await Promise.all([rate.wait(), rate.wait()]);
-    await rejectionOf(rate.wait({timeoutMs: 250}));
+    using clock = new VirtualClock().install();
+    const rate = new Locker(new MemoryRedis({clock})).rateLimit('api', {limit: 1, windowMs: 500});
+    await clock.until(Promise.all([rate.wait(), rate.wait()]));
+    await clock.until(rejectionOf(rate.wait({timeoutMs: 250})));
 
-    const recorded = await points();
+    const recorded = await clock.until(points());
 
     expect(recorded['holdfast.rate_limit.started']).to.deep.equal([[{}, 2]]);
     expect(recorded['holdfast.rate_limit.waiting']).to.deep.equal([[{}, 0]]);
