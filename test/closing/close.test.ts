@@ -6,9 +6,9 @@ import {Redis} from 'ioredis';
 import {PendingTimers} from '../support/pending-timers.js';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
-import {inMs} from '../support/in-ms.js';
+import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
-import {keyOf, Nodes, queueKeyOf} from '../support/nodes.js';
+import {at, keyOf, Nodes, queueKeyOf} from '../support/nodes.js';
 import {callsOf} from '../support/stats.js';
 
 describe('closing a locker', () => {
@@ -28,7 +28,7 @@ describe('closing a locker', () => {
     const ended: string[] = [];
     let locks: Lock[];
     {
-      await using locker = new Locker(nodes.connect());
+      await using locker = new Locker(nodes.connect(), {ttlMs: 60_000});
       for (const event of ['released', 'lost'] as const) locker.on(event, () => ended.push(event));
       locks = await Promise.all(names.map((name) => locker.acquire(name)));
       for (const {signal} of locks) {
@@ -42,7 +42,7 @@ describe('closing a locker', () => {
     for (const reason of reasons) expect(reason).to.be.an.instanceOf(LockLostError);
     expect(locks.map(({isHeld}) => isHeld)).to.deep.equal([false, false]);
     for (const name of names) {
-      await until(async () => (await nodes.count(keyOf(name))) === 0, 1000);
+      await until(async () => (await nodes.count(keyOf(name))) === 0);
     }
   });
 
@@ -84,7 +84,7 @@ describe('closing a locker', () => {
       await closed;
 
       expect(lock?.isHeld, `after ${steps} steps`).to.not.equal(true);
-      expect(await redis.send('EXISTS', ['a']), `after ${steps} steps`).to.equal(0);
+      expect(await redis.send('EXISTS', [keyOf('a')]), `after ${steps} steps`).to.equal(0);
     }
   });
 
@@ -122,7 +122,7 @@ describe('closing a locker', () => {
       expect(error).to.be.an.instanceOf(LockerClosedError);
     }
     for (const name of names) {
-      await until(async () => (await nodes.count(keyOf(name))) === 0, 2000);
+      await until(async () => (await nodes.count(keyOf(name))) === 0);
     }
   });
 
@@ -137,14 +137,6 @@ describe('closing a locker', () => {
 
     expect(await Promise.all(clients.map((client) => client.ping()))).to.include('PONG');
     await until(() => timers.count === 0);
-  });
-
-  it('does not wait for servers that hang', async () => {
-    const locker = new Locker(nodes.connectThroughProxies(), {ttlMs: 2000, nodeTimeoutMs: 100});
-    await locker.acquire(newName());
-    for (const proxy of nodes.proxies) proxy.hold();
-
-    expect(await inMs(() => locker.close())).to.be.below(1000);
   });
 
   it('waits for the release of what a lost vote has acquired', async () => {
@@ -188,11 +180,49 @@ describe('closing a locker', () => {
         for (const proxy of nodes.proxies) proxy.hold();
       }
 
-      const tookMs = await inMs(() => locker.close());
+      await locker.close();
 
-      expect(tookMs).to.be.below(700);
       expect(await waiting).to.be.an.instanceOf(LockerClosedError);
       await until(() => listeners.every(({status}) => status === 'end'));
+    });
+  }
+});
+
+describe('closing a locker, in virtual time', () => {
+  const nodes = new MemoryNodes();
+
+  it('does not wait for servers that hang', async () => {
+    const holder = nodes.start({ttlMs: 2000, nodeTimeoutMs: 100});
+    await holder.acquire();
+    for (const node of nodes.all) node.pause();
+    const startedAt = nodes.clock.monotonic();
+
+    await holder.run((locker) => locker.close());
+
+    expect(nodes.clock.monotonic() - startedAt).to.be.below(1000);
+  });
+
+  for (const moment of ['before', 'after'] as const) {
+    it(`does not wait for subscriptions whose servers hang since ${moment} they began`, async () => {
+      await nodes.start({ttlMs: 30_000}).acquire();
+      // Only the subscriptions use the links of this process.
+      const {links} = nodes.start();
+      const clients = links.map((link, index) => ({
+        send: (command: string, args: string[]) => at(nodes.all, index).send(command, args),
+        subscribe: link.subscribe.bind(link),
+      }));
+      const hang = (): void => {
+        for (const link of links) link.requests = link.replies = {delayMs: 60_000};
+      };
+      const locker = new Locker(clients, {ttlMs: 30_000});
+      if (moment === 'before') hang();
+      const waiting = rejectionOf(locker.acquire('a'));
+      await nodes.clock.advance(200);
+      hang();
+
+      await nodes.clock.until(locker.close(), 700);
+
+      expect(await waiting).to.be.an.instanceOf(LockerClosedError);
     });
   }
 });
