@@ -67,7 +67,7 @@ for (const count of [1, 3]) {
         expect(ends.aborted).to.be.above(0);
         expect(ends.acquired).to.be.above(0);
         for (const name of names) {
-          await until(async () => (await nodes.count(keyOf(name))) === 0, 2000);
+          await until(async () => (await nodes.count(keyOf(name))) === 0);
         }
       });
     }

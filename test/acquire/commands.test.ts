@@ -20,6 +20,9 @@ const LAYOUTS = [
   {layout: cluster, nodes: 1, whileWaiting: 8},
 ];
 
+// A request whose reply is late would rightly be sent again, and be counted twice.
+const patient = {ttlMs: 60_000, nodeTimeoutMs: 10_000};
+
 interface Stage {
   readonly topology: Topology;
   readonly locker: Locker;
@@ -37,7 +40,7 @@ function onEachLayout(title: string, test: (stage: Stage) => Promise<void>): voi
     for (const {layout, ...counts} of LAYOUTS) {
       together(`on ${layout.name}`, async () => {
         const topology = await layout.get();
-        await using locker = new Locker(topology.connect());
+        await using locker = new Locker(topology.connect(), patient);
         const names = Array.from({length: 10}, () => newName('warm-up'));
         await Promise.all(names.map((name) => locker.using(name, () => {})));
 
@@ -58,19 +61,12 @@ describe('the number of requests to real servers', () => {
       await Promise.all(Array.from({length: 60}, () => other.using(newName('warm-up'), () => {})));
 
       const costs: number[] = [];
-      // On servers that are always slow, every round looks like a stall, so at most four rounds
-      // are measured again.
-      let spareRounds = 4;
-      while (costs.length < 4) {
-        const before = await requestsTo(topology);
-        const startedAt = performance.now();
+      let before = await requestsTo(topology);
+      for (let round = 0; round < 4; round += 1) {
         for (let turn = 0; turn < 10; turn += 1) await locker.using(newName(), () => {});
-        const cost = (await requestsTo(topology)) - before;
-        // A request without a reply is rightly sent again after a twentieth of the TTL, or 500 ms.
-        // The time includes the counting, because a section does not wait for every server.
-        const mayHaveStalled = performance.now() - startedAt > 450;
-        if (mayHaveStalled && spareRounds > 0) spareRounds -= 1;
-        else costs.push(cost);
+        const after = await requestsTo(topology);
+        costs.push(after - before);
+        before = after;
       }
 
       // A new counter starts from the clock, in steps. Nodes that are asked on both sides of a step are made to agree.
@@ -87,14 +83,16 @@ describe('the number of requests to real servers', () => {
       await untilSubscribed(topology, keepsSubscription);
 
       const costs: number[] = [];
+      let before = await requestsTo(topology);
       for (let round = 0; round < 4; round += 1) {
         const name = newName();
         const fences: number[] = [];
-        const before = await requestsTo(topology);
         await Promise.all(
           Array.from({length: 100}, () => locker.using(name, ({fence}) => fences.push(fence))),
         );
-        costs.push((await requestsTo(topology)) - before);
+        const after = await requestsTo(topology);
+        costs.push(after - before);
+        before = after;
         expect(fences).to.have.lengthOf(100).and.to.satisfy(isGrowing);
       }
 

@@ -8,7 +8,6 @@ import {lockersOn} from '../support/lockers.js';
 import {newName} from '../support/names.js';
 import {fenceKeyOf, keyOf, queueKeyOf} from '../support/nodes.js';
 import {oneNode} from '../support/topologies.js';
-import {until} from '../support/until.js';
 
 describe('calls of one turn of the event loop', () => {
   const lockers = lockersOn(oneNode);
@@ -110,20 +109,6 @@ describe('calls of one turn of the event loop', () => {
     expect(await direct[0]?.exists(keyOf(broken))).to.equal(0);
   });
 
-  it('passes a lock on to its waiter, between locks that nobody waits for', async () => {
-    const {direct} = await oneNode.get();
-    const wanted = newName();
-    const names = [newName(), newName(), wanted, newName()];
-    const locks = await Promise.all(names.map((name) => lockers.one.acquire(name)));
-    const waiting = lockers.other.acquire(wanted);
-    await until(async () => (await direct[0]?.exists(queueKeyOf(wanted))) === 1);
-
-    await Promise.all(locks.map((lock) => lock.release()));
-
-    expect(await direct[0]?.exists(keyOf(wanted))).to.equal(1);
-    await (await waiting).release();
-  });
-
   it('releases readers beside one whose wait queue is broken', async () => {
     const {direct} = await oneNode.get();
     const names = [newName(), newName()];
@@ -152,6 +137,27 @@ describe('calls of one turn of the event loop', () => {
 
     expect(await acquiring).to.be.an.instanceOf(LockerClosedError);
     expect(await direct[0]?.exists(keyOf(name), queueKeyOf(name))).to.equal(0);
+  });
+});
+
+describe('the release of several locks in one turn', () => {
+  const memory = new MemoryNodes();
+
+  it('passes a lock on to its waiter, between locks that nobody waits for', async () => {
+    const nodes = memory.all.slice(0, 1);
+    const [holder, waiter] = [memory.start({}, nodes), memory.start({}, nodes)];
+    const locks = await holder.run((locker) =>
+      Promise.all(['b', 'c', 'a', 'd'].map((name) => locker.acquire(name))),
+    );
+    const waiting = waiter.machine.run(() => waiter.locker.acquire('a'));
+    await memory.clock.advance(100);
+    const before = holder.scripts;
+
+    await holder.run(() => Promise.all(locks.map((lock) => lock.release())));
+
+    expect(holder.scripts - before).to.equal(1);
+    expect(await nodes[0]?.send('EXISTS', [keyOf('a')])).to.equal(1);
+    expect(await memory.clock.until(waiting, 10)).to.include({isHeld: true});
   });
 });
 

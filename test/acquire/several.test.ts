@@ -4,8 +4,8 @@ import {Locker, LockTimeoutError} from 'holdfast';
 import {rejectionOf} from '../support/rejection.js';
 import {seededRandom, shuffle} from '../support/shuffle.js';
 import {until} from '../support/until.js';
-import {inMs} from '../support/in-ms.js';
 import {lockersOn} from '../support/lockers.js';
+import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {keyOf} from '../support/nodes.js';
 import {cluster, oneNode, threeNodes} from '../support/topologies.js';
@@ -63,22 +63,18 @@ for (const layout of [oneNode, threeNodes, cluster]) {
       expect(await (await both).release()).to.equal(true);
     });
 
-    it('is acquired soon after another process has released the last of them', async () => {
-      const delays: number[] = [];
-      for (let round = 0; round < 5; round += 1) {
-        const [a = '', b = ''] = newNames(2);
-        const lock = await lockers.one.acquire(a);
-        const waiting = lockers.other.acquire([a, b]);
-        await until(async () => {
-          const info = await lockers.one.inspect(a);
-          return info.nodes.every(({waiters}) => waiters === 1);
-        });
-        await lock.release();
-        delays.push(await inMs(() => waiting));
-      }
+    it('is acquired when another process has released the last of them', async () => {
+      const [a = '', b = ''] = newNames(2);
+      const lock = await lockers.one.acquire(a);
+      const waiting = lockers.other.acquire([a, b]);
+      await until(async () => {
+        const info = await lockers.one.inspect(a);
+        return info.nodes.every(({waiters}) => waiters === 1);
+      });
 
-      // Without notifications it would be 150 ms on average.
-      expect(delays.toSorted((x, y) => x - y)[2]).to.be.below(60);
+      await lock.release();
+
+      expect(await (await waiting).release()).to.equal(true);
     });
 
     for (const mode of ['exclusive', 'shared'] as const) {
@@ -107,12 +103,13 @@ for (const layout of [oneNode, threeNodes, cluster]) {
 
     it('is lost as a whole', async () => {
       const names = newNames(2);
-      const lock = await lockers.one.acquire(names, {ttlMs: 600});
+      const lock = await lockers.one.acquire(names, {ttlMs: 60_000});
       await until(async () => {
         // Again and again: the slower servers of a quorum may get the key later than the first.
         await Promise.all(
           lockers.topology.direct.map((redis) => rejectionOf(redis.del(keyOf(names[1] ?? '')))),
         );
+        await rejectionOf(lock.extend());
         return lock.signal.aborted;
       });
 
@@ -145,6 +142,25 @@ for (const layout of [oneNode, threeNodes, cluster]) {
     });
   });
 }
+
+describe('a caller that waits for several resources', () => {
+  const memory = new MemoryNodes();
+
+  for (const count of [1, 3]) {
+    it(`is notified when the last of them is released, on ${count} of the nodes`, async () => {
+      const nodes = memory.all.slice(0, count);
+      const [holder, waiter] = [memory.start({}, nodes), memory.start({}, nodes)];
+      const lock = await holder.acquire();
+      const waiting = waiter.machine.run(() => waiter.locker.acquire(['a', 'b']));
+      await memory.clock.advance(150);
+
+      await holder.run(() => lock.release());
+
+      // Without a notification it would wait for its next refresh.
+      expect(await memory.clock.until(waiting, 10)).to.include({isHeld: true});
+    });
+  }
+});
 
 describe('a lock on several resources', () => {
   it('needs one hash tag for them on a Cluster, and only there', async () => {

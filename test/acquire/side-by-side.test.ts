@@ -5,8 +5,9 @@ import {Machine, MemoryRedis, VirtualClock} from 'holdfast/testing';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import {lockersOn} from '../support/lockers.js';
+import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
-import {keyOf, queueKeyOf} from '../support/nodes.js';
+import {at, keyOf, queueKeyOf} from '../support/nodes.js';
 import {oneNode, threeNodes} from '../support/topologies.js';
 
 describe('a caller beside others of its locker', () => {
@@ -15,8 +16,8 @@ describe('a caller beside others of its locker', () => {
   it('gets the TTL that it wants, although the holder before it has extended the lock', async () => {
     const name = newName();
     const {direct} = await oneNode.get();
-    const first = await lockers.one.acquire(name, {ttlMs: 1000});
-    const waiting = [1, 2].map(() => lockers.one.acquire(name, {ttlMs: 1000}));
+    const first = await lockers.one.acquire(name, {ttlMs: 20_000});
+    const waiting = [1, 2].map(() => lockers.one.acquire(name, {ttlMs: 20_000}));
     await first.release();
     const second = await waiting[0];
     await second?.extend(600_000);
@@ -24,8 +25,8 @@ describe('a caller beside others of its locker', () => {
 
     const third = await waiting[1];
 
-    expect(await direct[0]?.pttl(keyOf(name))).to.be.within(1, 1000);
-    expect(third?.remainingMs).to.be.within(1, 1000);
+    expect(await direct[0]?.pttl(keyOf(name))).to.be.within(1, 20_000);
+    expect(third?.remainingMs).to.be.within(1, 20_000);
     await third?.release();
   });
 
@@ -59,24 +60,6 @@ describe('a caller beside others of its locker', () => {
     await Promise.all(sections);
 
     expect(order).to.deep.equal(['first', 'second']);
-  });
-
-  it('gets no lock from the holder before it if its process would not learn of a theft', async () => {
-    const memory = new MemoryRedis();
-    // It has no notifications.
-    await using locker = new Locker({send: (command, args) => memory.send(command, args)});
-    await using thief = new Locker(memory);
-    const first = await locker.acquire('a');
-    const waiting = locker.acquire('a');
-    const stolen = await thief.steal('a');
-    await new Promise((resolve) => setTimeout(resolve, 10));
-
-    const isReleased = await first.release();
-    const next = await Promise.race([waiting, stolen.release().then(() => 'stolen before')]);
-
-    expect(isReleased).to.equal(false);
-    expect(next).to.equal('stolen before');
-    await (await waiting).release();
   });
 
   it('gets a lock at once for which another one waits together with a second lock', async () => {
@@ -160,24 +143,6 @@ describe('a caller beside others of its locker', () => {
     await Promise.all([permit.release(), held[2]?.release()]);
   });
 
-  it('gets an error of its own when Redis fails', async () => {
-    const memory = new MemoryRedis();
-    await using locker = new Locker(memory);
-    await locker.using('a', () => {});
-    memory.kill();
-
-    const [both, one, same] = await Promise.all([
-      rejectionOf(locker.acquire(['a', 'b'], {timeoutMs: 200})),
-      rejectionOf(locker.acquire('a', {timeoutMs: 100})),
-      rejectionOf(locker.acquire('a', {timeoutMs: 100})),
-    ]);
-
-    expect(both).to.have.property('resources').that.deep.equals(['a', 'b']);
-    expect(one).to.have.property('resources').that.deep.equals(['a']);
-    expect(one).to.have.property('code', 'ERR_QUORUM');
-    expect(same).to.not.equal(one);
-  });
-
   it('leaves no place in the wait queue when it gives up while Redis learns the script again', async () => {
     const [held, free] = [newName(), newName()];
     const {direct} = await oneNode.get();
@@ -194,6 +159,50 @@ describe('a caller beside others of its locker', () => {
     await (await lockers.one.acquire(newName())).release();
 
     expect(await direct[0]?.hlen(queueKeyOf(held))).to.equal(0);
+  });
+});
+
+describe('a caller beside others of its locker, in trouble,', () => {
+  const nodes = new MemoryNodes();
+
+  it('gets no lock from the holder before it if its process would not learn of a theft', async () => {
+    const {clock} = nodes;
+    const redis = at(nodes.all, 0);
+    // It has no notifications.
+    const locker = new Locker({send: (command, args) => redis.send(command, args)});
+    const first = await clock.until(locker.acquire('a'));
+    const waiting = locker.acquire('a');
+    const stolen = await clock.until(new Locker(redis).steal('a'));
+    await clock.advance(11);
+
+    const isReleased = await clock.until(first.release());
+    const next = await clock.until(
+      Promise.race([waiting, stolen.release().then(() => 'stolen before')]),
+    );
+
+    expect(isReleased).to.equal(false);
+    expect(next).to.equal('stolen before');
+    expect(await clock.until(waiting)).to.include({isHeld: true});
+  });
+
+  it('gets an error of its own when Redis fails', async () => {
+    const redis = at(nodes.all, 0);
+    const locker = new Locker(redis);
+    await nodes.clock.until(locker.using('a', () => {}));
+    redis.kill();
+
+    const [both, one, same] = await nodes.clock.until(
+      Promise.all([
+        rejectionOf(locker.acquire(['a', 'b'], {timeoutMs: 200})),
+        rejectionOf(locker.acquire('a', {timeoutMs: 100})),
+        rejectionOf(locker.acquire('a', {timeoutMs: 100})),
+      ]),
+    );
+
+    expect(both).to.have.property('resources').that.deep.equals(['a', 'b']);
+    expect(one).to.have.property('resources').that.deep.equals(['a']);
+    expect(one).to.have.property('code', 'ERR_QUORUM');
+    expect(same).to.not.equal(one);
   });
 });
 
@@ -227,29 +236,30 @@ describe('a reader that waits on several nodes', () => {
     await writer.release();
     await using _ = await lockers.other.acquire(name, {mode: 'shared'});
 
-    await using reader = await lockers.one.acquire(name, {mode: 'shared', timeoutMs: 2000});
+    await using reader = await lockers.one.acquire(name, {mode: 'shared'});
 
     expect(reader.isHeld).to.equal(true);
   });
 });
 
 describe('two names', () => {
+  const nodes = new MemoryNodes();
+
   it('have locks, waiters and semaphores of their own, also without a prefix', async () => {
-    const [one, other] = [1, 2].map(() => oneNode.get().then((each) => each.connect()));
-    await using here = new Locker((await one) ?? [], {keyPrefix: ''});
-    await using there = new Locker((await other) ?? [], {keyPrefix: ''});
-    const name = newName();
-    const inBraces = await here.acquire(`{${name}}`);
-    const first = await here.acquire(name);
-    const waiting = rejectionOf(there.acquire(name, {timeoutMs: 300}));
-    await until(async () => (await here.inspect(name)).waiters > 0);
+    const {clock} = nodes;
+    const start = (): Locker => nodes.start({keyPrefix: ''}, nodes.all.slice(0, 1)).locker;
+    const [here, there] = [start(), start()];
+    const inBraces = await clock.until(here.acquire('{a}'));
+    const first = await clock.until(here.acquire('a'));
+    const waiting = rejectionOf(there.acquire('a', {timeoutMs: 300}));
+    await clock.advance(50);
 
-    await inBraces.release();
+    await clock.until(inBraces.release());
 
-    expect(await waiting).to.have.property('name', 'LockTimeoutError');
-    expect(await first.release()).to.equal(true);
-    const permits = [name, `{${name}}`].map((each) => here.semaphore(each, {permits: 1}));
-    const held = await Promise.all(permits.map((semaphore) => semaphore.tryAcquire()));
-    for (const permit of held) expect(await permit?.release()).to.equal(true);
+    expect(await clock.until(waiting)).to.have.property('name', 'LockTimeoutError');
+    expect(await clock.until(first.release())).to.equal(true);
+    const permits = ['a', '{a}'].map((name) => here.semaphore(name, {permits: 1}).tryAcquire());
+    for (const permit of await clock.until(Promise.all(permits)))
+      expect(permit?.isHeld).to.equal(true);
   });
 });

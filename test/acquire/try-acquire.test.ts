@@ -2,15 +2,15 @@ import {expect} from 'chai';
 import {Locker, LockerClosedError, QuorumError} from 'holdfast';
 import {setTimeout as pass} from 'node:timers/promises';
 
-import {block} from '../support/block.js';
 import {listenersOf} from '../support/listeners.js';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
+import {KEY, MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
-import {keyOf, Nodes} from '../support/nodes.js';
+import {at, keyOf, Nodes} from '../support/nodes.js';
 
-// On a busy machine, a healthy node can need several hundred milliseconds.
-const tolerant = {ttlMs: 10_000, nodeTimeoutMs: 800};
+// `tryAcquire` asks once, so a node that is late would make it fail.
+const tolerant = {ttlMs: 60_000, nodeTimeoutMs: 10_000};
 
 describe('tryAcquire', () => {
   let nodes: Nodes;
@@ -21,7 +21,6 @@ describe('tryAcquire', () => {
     nodes = await Nodes.start(3);
     one = new Locker(nodes.connectThroughProxies(), tolerant);
     other = new Locker(nodes.connect(), tolerant);
-    // On a busy machine, connecting can take longer than `nodeTimeoutMs`, and `tryAcquire` asks once.
     await Promise.all([one, other].map((locker) => locker.using(newName('warm-up'), () => {})));
   });
 
@@ -57,60 +56,6 @@ describe('tryAcquire', () => {
 
     expect(listenersOf(signal)).to.equal(0);
     await lock.release();
-  });
-
-  it('returns a lock that its process has lost while the event loop was blocked', async () => {
-    // The `nodeTimeoutMs` of the shared lockers allows no TTL as short as this one.
-    await using locker = new Locker(nodes.connectThroughProxies());
-    await locker.using(newName('warm-up'), () => {});
-    const name = newName();
-    await locker.acquire(name, {ttlMs: 1000});
-    block(1200);
-
-    expect((await locker.tryAcquire(name))?.isHeld).to.equal(true);
-  });
-
-  it('allows more time while connections are being made', async () => {
-    for (const proxy of nodes.proxies) proxy.hold();
-    await using young = new Locker(nodes.connectThroughProxies(), {ttlMs: 8000});
-    const attempt = young.tryAcquire(newName());
-    // Later a node may be silent for 400 ms.
-    await pass(600);
-    nodes.heal();
-
-    expect((await attempt)?.isHeld).to.equal(true);
-  });
-
-  it('returns undefined when others hold a majority, though one node is down', async () => {
-    const name = newName();
-    await Promise.all([0, 1].map((index) => nodes.redis(index).set(keyOf(name), 'x', 'PX', 5000)));
-    nodes.proxy(2).hold();
-
-    expect(await one.tryAcquire(name)).to.equal(undefined);
-  });
-
-  it('rejects when the nodes that reply cannot say whether the lock is held', async () => {
-    const name = newName();
-    await nodes.redis(0).set(keyOf(name), 'x', 'PX', 5000);
-    nodes.proxy(2).hold();
-
-    const error = await rejectionOf(one.tryAcquire(name));
-
-    expect(error).to.be.an.instanceOf(QuorumError);
-    expect((error as QuorumError).nodeErrors.map(({node}) => node)).to.deep.equal([2]);
-  });
-
-  it('rejects when fewer nodes reply than the quorum option demands', async () => {
-    await using all = new Locker(nodes.connectThroughProxies(), {...tolerant, quorum: 3});
-    await all.using(newName('warm-up'), () => {});
-    const name = newName();
-    const lock = await all.tryAcquire(name);
-    const isReleased = await lock?.release();
-
-    nodes.proxy(1).hold();
-
-    expect(isReleased).to.equal(true);
-    expect(await rejectionOf(all.tryAcquire(name))).to.be.an.instanceOf(QuorumError);
   });
 
   it('stops waiting for a silent Redis when its signal aborts, and releases what is granted later', async () => {
@@ -159,5 +104,65 @@ describe('tryAcquire', () => {
       expect(acquired).to.have.lengthOf(1);
       expect(await acquired[0]?.release()).to.equal(true);
     }
+  });
+});
+
+describe('tryAcquire, when time passes,', () => {
+  const nodes = new MemoryNodes();
+
+  const holdOn = (...indexes: readonly number[]): Promise<unknown> =>
+    Promise.all(indexes.map((index) => at(nodes.all, index).send('SET', [KEY, 'x'])));
+
+  it('returns a lock that its process has lost while the event loop was blocked', async () => {
+    const process = nodes.start({ttlMs: 1000});
+    await process.acquire();
+    process.machine.freeze();
+    await nodes.clock.advance(1200);
+
+    // The call comes before the timers that are overdue.
+    const attempt = process.locker.tryAcquire('a');
+    process.machine.thaw();
+
+    expect((await nodes.clock.until(attempt))?.isHeld).to.equal(true);
+  });
+
+  it('allows more time while connections are being made', async () => {
+    const young = nodes.start({ttlMs: 8000});
+    // Later a node may be silent for 400 ms.
+    young.slow([0, 1, 2], {delayMs: 600});
+
+    const lock = await young.run((locker) => locker.tryAcquire('a'));
+
+    expect(lock?.isHeld).to.equal(true);
+  });
+
+  it('returns undefined when others hold a majority, though one node is down', async () => {
+    await holdOn(0, 1);
+    at(nodes.all, 2).pause();
+
+    expect(await nodes.start().run((locker) => locker.tryAcquire('a'))).to.equal(undefined);
+  });
+
+  it('rejects when the nodes that reply cannot say whether the lock is held', async () => {
+    await holdOn(0);
+    at(nodes.all, 2).pause();
+
+    const error = await rejectionOf(nodes.start().run((locker) => locker.tryAcquire('a')));
+
+    expect(error).to.be.an.instanceOf(QuorumError);
+    expect((error as QuorumError).nodeErrors.map(({node}) => node)).to.deep.equal([2]);
+  });
+
+  it('rejects when fewer nodes reply than the quorum option demands', async () => {
+    const process = nodes.start({quorum: 3});
+    const isReleased = await process.run(async (locker) =>
+      (await locker.tryAcquire('a'))?.release(),
+    );
+
+    at(nodes.all, 1).pause();
+    const error = await rejectionOf(process.run((locker) => locker.tryAcquire('a')));
+
+    expect(isReleased).to.equal(true);
+    expect(error).to.be.an.instanceOf(QuorumError);
   });
 });

@@ -50,10 +50,11 @@ describe('scripts that the servers have forgotten', () => {
 
   /** A locker whose servers know how to release, and nothing else; requests to some of them are held up. */
   async function heldUp(
-    ...servers: readonly number[]
+    servers: readonly number[],
+    nodeTimeoutMs = 10_000,
   ): Promise<{readonly locker: Locker; readonly clients: readonly Redis[]}> {
     const clients = nodes.connectThroughProxies();
-    const locker = new Locker(clients, {ttlMs: 60_000, nodeTimeoutMs: 200});
+    const locker = new Locker(clients, {ttlMs: 60_000, nodeTimeoutMs});
     await locker.using(newName('warm-up'), () => {});
     for (const index of servers) {
       await nodes.redis(index).script('FLUSH');
@@ -73,38 +74,38 @@ describe('scripts that the servers have forgotten', () => {
 
   it('are not sent again to acquire a lock that was released meanwhile', async () => {
     const name = newName();
-    const {locker, clients} = await heldUp(2);
+    const {locker, clients} = await heldUp([2]);
 
     const isReleased = await (await locker.acquire(name)).release();
     await letGo(clients);
 
     expect(isReleased).to.equal(true);
-    await until(async () => (await nodes.count(keyOf(name))) === 0, 2000);
+    await until(async () => (await nodes.count(keyOf(name))) === 0);
     await locker.close();
   });
 
   it('are not sent again to acquire a lock that the other nodes have denied', async () => {
     const name = newName();
     await Promise.all([0, 1].map((index) => nodes.redis(index).set(keyOf(name), 'x', 'PX', 9000)));
-    const {locker, clients} = await heldUp(2);
+    const {locker, clients} = await heldUp([2]);
 
     const lock = await locker.tryAcquire(name);
     await letGo(clients);
 
     expect(lock).to.equal(undefined);
-    await until(async () => (await nodes.redis(2).exists(keyOf(name))) === 0, 2000);
+    await until(async () => (await nodes.redis(2).exists(keyOf(name))) === 0);
     await locker.close();
   });
 
   it('are not sent again to acquire a lock after the caller has got an error', async () => {
     const name = newName();
-    const {locker, clients} = await heldUp(1, 2);
+    const {locker, clients} = await heldUp([1, 2], 200);
 
     const error = await rejectionOf(locker.tryAcquire(name));
     await letGo(clients);
 
     expect(error).to.have.property('code', 'ERR_QUORUM');
-    await until(async () => (await nodes.count(keyOf(name))) === 0, 2000);
+    await until(async () => (await nodes.count(keyOf(name))) === 0);
     await locker.close();
   });
 });
