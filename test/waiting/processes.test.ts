@@ -3,30 +3,47 @@ import {Locker} from 'holdfast';
 import {once} from 'node:events';
 
 import {inMs} from '../support/in-ms.js';
+import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
-import {at} from '../support/nodes.js';
+import {at, keyOf} from '../support/nodes.js';
 import {oneNode, threeNodes} from '../support/topologies.js';
 import {itTakesTurns, startProcess} from './support/processes.js';
 
 describe('several processes', () => {
   itTakesTurns(oneNode);
 
-  it('acquire the lock of one that was killed soon after its TTL', async () => {
+  it('acquire the lock of one that was killed when it expires', async () => {
     const topology = await threeNodes.get();
     const name = newName();
     const ledger = at(topology.place.urls, 0);
-    const task = {place: topology.place, ledger, name, turns: 0, ttlMs: 500, isHanging: true};
+    const task = {place: topology.place, ledger, name, turns: 0, ttlMs: 60_000, isHanging: true};
     const holder = startProcess(task);
     const [fence] = (await once(holder.stdout ?? holder, 'data')) as [Buffer];
-    await using locker = new Locker(topology.connect());
+    await using locker = new Locker(topology.connect(), {ttlMs: 60_000, nodeTimeoutMs: 10_000});
     const busy = await locker.tryAcquire(name);
     const waiting = locker.acquire(name);
 
     holder.kill('SIGKILL');
-    const tookMs = await inMs(() => waiting);
+    await once(holder, 'exit');
+    const {remainingMs} = await locker.inspect(name);
+    await Promise.all(topology.direct.map((redis) => redis.pexpire(keyOf(name), 1)));
 
     expect(busy).to.equal(undefined);
-    expect(tookMs).to.be.within(100, 1500);
+    expect(remainingMs).to.be.within(30_000, 60_000);
     expect((await waiting).fence).to.be.above(Number(fence));
+  });
+});
+
+describe('a process that waits', () => {
+  const nodes = new MemoryNodes();
+
+  it('acquires the lock of one that was killed soon after its TTL', async () => {
+    const holder = nodes.start({ttlMs: 500});
+    await holder.acquire();
+
+    holder.machine.kill();
+    const tookMs = await inMs(() => nodes.start().acquire());
+
+    expect(tookMs).to.be.within(490, 550);
   });
 });

@@ -1,23 +1,27 @@
 import {expect} from 'chai';
-import {Locker, LockTimeoutError, type LockerOptions, type RedisClient} from 'holdfast';
+import {Locker, LockTimeoutError, type Lock, type LockerOptions, type RedisClient} from 'holdfast';
+import type {MemoryRedis} from 'holdfast/testing';
 import type {Cluster, Redis} from 'ioredis';
 import {setTimeout as pass} from 'node:timers/promises';
 
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import {Contender} from '../support/contender.js';
-import {deafClient} from '../support/deaf-client.js';
 import {inMs} from '../support/in-ms.js';
 import {isGrowing} from '../support/is-growing.js';
+import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {at, keyOf, Nodes, queueKeyOf} from '../support/nodes.js';
 import {cluster, oneNode, type Topology} from '../support/topologies.js';
 
-// A waiter that depended on the TTL would be seen to wait.
-const patient = {ttlMs: 30_000, timeoutMs: 30_000};
+// A waiter that depended on the TTL would time out.
+const patient = {ttlMs: 60_000, timeoutMs: 20_000};
 
-/** How long a free lock may stay idle when a waiter is dead or a notification is lost, on a busy machine. */
-const SOON_MS = 900;
+/** The time for a few round trips, in virtual time. */
+const AT_ONCE_MS = 10;
+
+/** The time until a waiter asks again by itself, and has the reply. */
+const NEXT_REFRESH_MS = 300 + AT_ONCE_MS;
 
 /** The lockers of one test. Each is a process of its own for the wait queue. */
 class Lockers {
@@ -82,11 +86,7 @@ for (const layout of [oneNode, cluster]) {
       expect(fences).to.satisfy(isGrowing);
     });
 
-    for (const [signal, mostMs] of [
-      // A single server knows at once that nobody is subscribed any more.
-      ['SIGKILL', layout === oneNode ? 200 : SOON_MS],
-      ['SIGSTOP', SOON_MS],
-    ] as const) {
+    for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
       it(`skips a waiter whose process got ${signal}`, async () => {
         const name = newName();
         const lock = await lockers.create().acquire(name);
@@ -104,29 +104,15 @@ for (const layout of [oneNode, cluster]) {
         await contender.kill(signal);
         // A waiter that has requested the lock in the last 300 ms would be granted it.
         await pass(310);
-        const tookMs = await inMs(async () => {
-          await lock.release();
-          await next;
-        });
+        await lock.release();
+        const holder = await queue.get(keyOf(name));
 
-        expect(tookMs).to.be.below(mostMs);
+        const {isHeld, token} = await next;
+        expect(isHeld).to.equal(true);
+        // A single server knows at once that nobody is subscribed any more.
+        if (layout === oneNode && signal === 'SIGKILL') expect(holder).to.be.oneOf([token, null]);
       });
     }
-
-    it('recovers when its key is deleted', async () => {
-      const name = newName();
-      const lock = await lockers.create().acquire(name);
-      const sections = [1, 2].map(() => lockers.create().using(name, () => 'done'));
-      await lockers.haveQueued(name, 2);
-
-      await at(topology.connect(), 0).del(queueKeyOf(name));
-      const tookMs = await inMs(async () => {
-        await lock.release();
-        expect(await Promise.all(sections)).to.deep.equal(['done', 'done']);
-      });
-
-      expect(tookMs).to.be.below(SOON_MS);
-    });
 
     it('leaves no keys behind but the counter', async () => {
       const name = newName();
@@ -163,83 +149,7 @@ describe('a process that waits for a lock', () => {
 
   after(() => nodes.stop());
 
-  afterEach(async () => {
-    nodes.heal();
-    await lockers.close();
-  });
-
-  it('is notified of the release at once', async () => {
-    const [one, other] = [lockers.create(), lockers.create()];
-    const delays: number[] = [];
-    for (let round = 0; round < 5; round += 1) {
-      const name = newName();
-      const lock = await one.acquire(name);
-      const waiting = other.acquire(name);
-      await lockers.haveQueued(name, 1);
-      await lock.release();
-      delays.push(await inMs(() => waiting));
-    }
-
-    // Without notifications it would be 150 ms on average.
-    expect(delays.toSorted((a, b) => a - b)[2]).to.be.below(50);
-  });
-
-  it('gets the lock after 16 holders of another process at the latest', async () => {
-    const name = newName();
-    const busy = lockers.create();
-    const lock = await busy.acquire(name);
-    let sections = 0;
-    const all = Array.from({length: 100}, () => busy.using(name, () => (sections += 1)));
-    const waiting = lockers.create().using(name, () => sections);
-    await lockers.haveQueued(name, 1);
-
-    await lock.release();
-
-    expect(await waiting).to.be.below(16);
-    await Promise.all(all);
-  });
-
-  it('gets the lock within its next refresh when the notification is lost', async () => {
-    const name = newName();
-    const deaf = lockers.create(deafClient(redis, at(nodes.connect(), 0)));
-    const lock = await lockers.create().acquire(name);
-    const waiting = deaf.acquire(name);
-    await lockers.haveQueued(name, 1);
-
-    const tookMs = await inMs(async () => {
-      await lock.release();
-      await waiting;
-    });
-
-    expect(tookMs).to.be.below(500);
-  });
-
-  it('does not become a second holder when its notification comes late', async () => {
-    const name = newName();
-    const slow = lockers.create(at(nodes.connectThroughProxies(), 0));
-    const first = await lockers.create().acquire(name);
-    let isSlowHolder = false;
-    const waiting = slow.using(name, ({fence}) => {
-      isSlowHolder = true;
-      return fence;
-    });
-    await lockers.haveQueued(name, 1);
-    const next = lockers.create().acquire(name);
-    await lockers.haveQueued(name, 2);
-
-    nodes.proxy(0).hold();
-    // Its last request is too old for a grant that it need not confirm.
-    await pass(310);
-    await first.release();
-    const second = await next;
-    nodes.heal();
-    await pass(300);
-    const wereBoth = second.isHeld && isSlowHolder;
-    await second.release();
-
-    expect(wereBoth).to.equal(false);
-    expect(await waiting).to.be.above(second.fence);
-  });
+  afterEach(() => lockers.close());
 
   it('polls when it may not subscribe, and still gets the lock', async () => {
     const name = newName();
@@ -249,34 +159,9 @@ describe('a process that waits for a lock', () => {
     const waiting = lockers.create(client).acquire(name);
     await lockers.haveQueued(name, 1);
 
-    const tookMs = await inMs(async () => {
-      await lock.release();
-      await waiting;
-    });
+    await lock.release();
 
-    expect(tookMs).to.be.below(500);
-  });
-
-  it('leaves the queue when it is aborted, when its time is over, and when its locker is closed', async () => {
-    const name = newName();
-    const lock = await lockers.create().acquire(name);
-    const closed = lockers.create();
-    const controller = new AbortController();
-    const aborted = rejectionOf(lockers.create().acquire(name, {signal: controller.signal}));
-    const late = rejectionOf(lockers.create().acquire(name, {timeoutMs: 300}));
-    const refused = rejectionOf(closed.acquire(name));
-    await lockers.haveQueued(name, 3);
-
-    controller.abort('enough');
-    const reasons = [await aborted, await late];
-    await lockers.haveQueued(name, 1);
-    await closed.close();
-    await lockers.haveQueued(name, 0);
-
-    expect(reasons[0]).to.equal('enough');
-    expect(reasons[1]).to.be.an.instanceOf(LockTimeoutError);
-    expect(await refused).to.have.property('code', 'ERR_LOCKER_CLOSED');
-    expect(await lock.release()).to.equal(true);
+    expect((await waiting).isHeld).to.equal(true);
   });
 
   it('passes the lock on when it is aborted in the moment of the grant', async () => {
@@ -294,41 +179,183 @@ describe('a process that waits for a lock', () => {
       for (let turn = 0; turn < round; turn += 1) await new Promise(setImmediate);
       controller.abort('enough');
 
-      const tookMs = await inMs(async () => expect(await waiting).to.equal('done'));
-      expect(tookMs).to.be.below(SOON_MS);
+      expect(await waiting).to.equal('done');
       expect(await aborted).to.be.oneOf(['enough', undefined]);
       await released;
     }
   });
+});
+
+const acquire = (locker: Locker): Promise<Lock> => locker.acquire('a');
+const section = (locker: Locker): Promise<string> => locker.using('a', () => 'done');
+
+describe('a process that waits for a lock, in virtual time,', () => {
+  const nodes = new MemoryNodes();
+  let redis: MemoryRedis;
+  let holder: Process;
+  let lock: Lock;
+
+  const start = (): Process => nodes.start(patient, [redis]);
+  const release = (): Promise<boolean> => holder.run(() => lock.release());
+  const waiters = async (): Promise<number> =>
+    (await holder.run((locker) => locker.inspect('a'))).waiters;
+
+  /** Starts a process, and gives it the time to enter the wait queue. */
+  async function enqueue<T>(
+    call: (locker: Locker) => Promise<T>,
+  ): Promise<{process: Process; outcome: Promise<T>}> {
+    const process = start();
+    const outcome = process.machine.run(() => call(process.locker));
+    await nodes.clock.advance(20);
+    return {process, outcome};
+  }
+
+  async function expectHeldWithin(ms: number, acquiring: Promise<Lock>): Promise<void> {
+    expect((await nodes.clock.until(acquiring, ms)).isHeld).to.equal(true);
+  }
+
+  beforeEach(async () => {
+    redis = at(nodes.all, 0);
+    holder = start();
+    lock = await holder.acquire();
+  });
+
+  it('is notified of the release at once', async () => {
+    const {outcome} = await enqueue(acquire);
+
+    await release();
+
+    await expectHeldWithin(AT_ONCE_MS, outcome);
+  });
+
+  for (const [fault, mostMs] of [
+    ['kill', AT_ONCE_MS],
+    // It has 250 ms to confirm the lock.
+    ['freeze', 250 + NEXT_REFRESH_MS],
+  ] as const) {
+    it(`gets the lock within ${mostMs} ms after a ${fault} of the waiter before it`, async () => {
+      const first = await enqueue(acquire);
+      const next = await enqueue(acquire);
+      // The server has learned from their refreshes that both are subscribed.
+      await nodes.clock.advance(NEXT_REFRESH_MS);
+
+      first.process.machine[fault]();
+      await nodes.clock.advance(NEXT_REFRESH_MS);
+      await release();
+
+      await expectHeldWithin(mostMs, next.outcome);
+    });
+  }
+
+  it('gets the lock within its next refresh when the wait queue is deleted', async () => {
+    const sections = [(await enqueue(section)).outcome, (await enqueue(section)).outcome];
+
+    expect(await redis.send('DEL', [queueKeyOf('a')])).to.equal(1);
+    await release();
+
+    const results = await nodes.clock.until(Promise.all(sections), NEXT_REFRESH_MS);
+    expect(results).to.deep.equal(['done', 'done']);
+  });
+
+  it('gets the lock after 16 holders of another process at the latest', async () => {
+    let sections = 0;
+    const all = Array.from({length: 100}, () => holder.locker.using('a', () => (sections += 1)));
+    const {outcome} = await enqueue((locker) => locker.using('a', () => sections));
+
+    await release();
+
+    expect(await nodes.clock.until(outcome)).to.be.below(16);
+    await nodes.clock.until(Promise.all(all));
+  });
+
+  it('gets the lock within its next refresh when the notification is lost', async () => {
+    const {process, outcome} = await enqueue(acquire);
+    at(process.subscribers, 0).delaysMs = () => [];
+
+    await release();
+
+    await expectHeldWithin(NEXT_REFRESH_MS, outcome);
+  });
+
+  it('polls every 100 ms when it may not subscribe', async () => {
+    const mute = new Locker(
+      {
+        send: (command, args) => redis.send(command, args),
+        subscribe: () => ({ready: Promise.reject(new Error('NOPERM')), unsubscribe() {}}),
+      },
+      patient,
+    );
+    const waiting = acquire(mute);
+    await nodes.clock.advance(20);
+
+    await release();
+
+    await expectHeldWithin(100 + AT_ONCE_MS, waiting);
+  });
+
+  it('does not become a second holder when its notification comes late', async () => {
+    let isSlowHolder = false;
+    const slow = await enqueue((locker) =>
+      locker.using('a', ({fence}) => {
+        isSlowHolder = true;
+        return fence;
+      }),
+    );
+    const next = await enqueue(acquire);
+
+    slow.process.machine.freeze();
+    // Its last request is too old for a grant that it need not confirm.
+    await nodes.clock.advance(310);
+    await release();
+    const second = await nodes.clock.until(next.outcome);
+    slow.process.machine.thaw();
+    await nodes.clock.advance(300);
+
+    expect([second.isHeld, isSlowHolder]).to.deep.equal([true, false]);
+    await nodes.clock.until(second.release());
+    expect(await nodes.clock.until(slow.outcome)).to.be.above(second.fence);
+  });
+
+  it('leaves the queue when it is aborted, when its time is over, and when its locker is closed', async () => {
+    const controller = new AbortController();
+    const {signal} = controller;
+    const aborted = await enqueue((locker) => rejectionOf(locker.acquire('a', {signal})));
+    const late = await enqueue((locker) => rejectionOf(locker.acquire('a', {timeoutMs: 300})));
+    const closed = await enqueue((locker) => rejectionOf(acquire(locker)));
+    expect(await waiters()).to.equal(3);
+
+    controller.abort('enough');
+    expect(await nodes.clock.until(aborted.outcome)).to.equal('enough');
+    expect(await nodes.clock.until(late.outcome)).to.be.an.instanceOf(LockTimeoutError);
+    expect(await waiters()).to.equal(1);
+    await closed.process.run((locker) => locker.close());
+
+    expect(await waiters()).to.equal(0);
+    expect(await closed.outcome).to.have.property('code', 'ERR_LOCKER_CLOSED');
+    expect(await release()).to.equal(true);
+  });
 
   it('is not overtaken by tryAcquire', async () => {
-    const name = newName();
-    const [holder, waiter, other] = [lockers.create(), lockers.create(), lockers.create()];
-    const lock = await holder.acquire(name);
-    const waiting = waiter.acquire(name);
-    await lockers.haveQueued(name, 1);
+    const {outcome} = await enqueue(acquire);
 
-    const released = lock.release();
-    const attempt = await other.tryAcquire(name);
-    await released;
+    const [, attempt] = await start().run((other) =>
+      Promise.all([lock.release(), other.tryAcquire('a')]),
+    );
 
     expect(attempt).to.equal(undefined);
-    expect(await (await waiting).release()).to.equal(true);
+    await expectHeldWithin(AT_ONCE_MS, outcome);
   });
 
   it('gets a lock of another library soon after that has expired or was deleted', async () => {
-    const name = newName();
-    const locker = lockers.create();
-    await redis.set(keyOf(name), 'theirs', 'PX', 300);
-    const expiredMs = await inMs(() => locker.using(name, () => {}));
-    await redis.set(keyOf(name), 'theirs');
-    const waiting = locker.using(name, () => {});
-    await lockers.haveQueued(name, 1);
+    await release();
+    await redis.send('SET', [KEY, 'theirs', 'PX', '500']);
+    const expiredMs = await inMs(() => start().run((locker) => locker.using('a', () => {})));
+    await redis.send('SET', [KEY, 'theirs']);
+    const {outcome} = await enqueue(acquire);
 
-    await redis.del(keyOf(name));
-    const deletedMs = await inMs(() => waiting);
+    await redis.send('DEL', [KEY]);
 
-    expect(expiredMs).to.be.within(250, 300 + SOON_MS);
-    expect(deletedMs).to.be.below(SOON_MS);
+    expect(expiredMs).to.be.within(500, 500 + NEXT_REFRESH_MS);
+    await expectHeldWithin(NEXT_REFRESH_MS, outcome);
   });
 });
