@@ -1,11 +1,12 @@
 import {readResult} from '#internal/redis/scripts.generated.js';
 import {expect} from 'chai';
-import {Locker, LockerClosedError, QuorumError} from 'holdfast';
+import {Locker, LockerClosedError, QuorumError, type LockerOptions} from 'holdfast';
+import type {MemoryRedis} from 'holdfast/testing';
 
-import {concurrentTests} from '../support/concurrent-tests.js';
 import {deafClient} from '../support/deaf-client.js';
 import {Deferred} from '../support/deferred.js';
 import {inMs} from '../support/in-ms.js';
+import {MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {at, Nodes} from '../support/nodes.js';
 import {listenersOf} from '../support/listeners.js';
@@ -98,25 +99,6 @@ describe('once', () => {
     expect([result, await waiting]).to.deep.equal(['first', 'first']);
   });
 
-  it('leaves its result for some seconds if nobody waits for it', async () => {
-    const [name, awaited] = [newName(), newName()];
-    let waiting: Promise<string> | undefined;
-    await locker.once(name, () => 'x'.repeat(200_000));
-    await using other = new Locker(nodes.connect());
-    await locker.once(awaited, async () => {
-      waiting = other.once(awaited, () => 'second');
-      await until(async () => (await locker.inspect(awaited)).waiters === 1);
-      return 'first';
-    });
-
-    const ttls = [name, awaited].map((each) => nodes.redis(0).pttl(`{lock:${each}}:result`));
-    const [short = 0, long = 0] = await Promise.all(ttls);
-
-    expect(short).to.be.within(3000, 5000);
-    expect(long, 'a process that waits may be stopped').to.be.within(50_000, 60_000);
-    expect(await waiting).to.equal('first');
-  });
-
   it('runs again when `parse` cannot read the result that is kept, and never shows that', async () => {
     const name = newName();
     const keepMs = 60_000;
@@ -154,45 +136,6 @@ describe('once', () => {
       expect(reads).to.equal(4);
     });
   }
-
-  it('does not begin its work when the lock was lost while Redis was silent', async () => {
-    const name = newName();
-    const redis = at(nodes.connect(), 0);
-    let reads = 0;
-    let silence: Promise<void> | undefined;
-    await using slow = new Locker({
-      send: async (command, args) => {
-        if (args[0] === readResult.sha1) reads += 1;
-        // It follows the acquisition of the lock, which nobody extends meanwhile.
-        if (reads === 2) silence ??= until(async () => !(await locker.inspect(name)).isHeld);
-        await silence;
-        return redis.call(command, ...args);
-      },
-    });
-
-    const ids: number[] = [];
-    slow.on('acquired', ({id}) => ids.push(id));
-
-    expect(await slow.once(name, ({isHeld}) => isHeld, {ttlMs: 200})).to.equal(true);
-    expect(reads).to.equal(3);
-    expect(new Set(ids).size, 'each lock has an id of its own').to.equal(2);
-  });
-
-  it('throws a QuorumError within `timeoutMs` when Redis does not reply', async () => {
-    const remote = new Locker(nodes.connectThroughProxies());
-    await remote.once(newName(), () => {});
-    nodes.proxy(0).hold();
-    let error: unknown;
-
-    const tookMs = await inMs(async () => {
-      error = await rejectionOf(remote.once(newName(), () => {}, {timeoutMs: 200}));
-    });
-
-    expect(error).to.be.an.instanceOf(QuorumError);
-    expect(tookMs).to.be.within(190, 600);
-    nodes.heal();
-    await remote.close();
-  });
 
   it('refuses results that cannot be stored, and runs again for the next caller', async () => {
     const name = newName();
@@ -245,52 +188,122 @@ describe('once', () => {
   });
 });
 
-describe('once, when its result cannot be stored in time,', () => {
-  const together = concurrentTests();
+describe('once, in virtual time,', () => {
+  const nodes = new MemoryNodes();
+  let redis: MemoryRedis;
 
-  together('returns its result to the caller when Redis fails during the run', async () => {
-    await using nodes = await Nodes.start(1);
-    await using remote = new Locker(nodes.connectThroughProxies(), {nodeTimeoutMs: 100});
-
-    const result = await remote.once(newName(), () => {
-      nodes.proxy(0).hold();
-      return 'a token that can be requested once';
-    });
-
-    expect(result).to.equal('a token that can be requested once');
-    nodes.heal();
+  beforeEach(() => {
+    redis = at(nodes.all, 0);
   });
 
-  together('returns its result after two seconds when Redis does not reply any more', async () => {
-    await using nodes = await Nodes.start(1);
-    const remote = new Locker(nodes.connectThroughProxies());
-    await remote.once(newName(), () => {});
-    let doneAt = 0;
+  /** Starts a process that has used Redis before. */
+  async function start(options?: LockerOptions): Promise<Process> {
+    const process = nodes.start({ttlMs: 10_000, ...options}, [redis]);
+    await process.run((locker) => locker.once(newName(), () => {}));
+    return process;
+  }
 
-    await remote.once(newName(), () => {
-      nodes.proxy(0).hold();
-      doneAt = performance.now();
-    });
+  it('leaves its result for some seconds if nobody waits for it', async () => {
+    const [one, other] = [await start(), await start()];
+    let waiting: Promise<string> | undefined;
+    await one.run((locker) => locker.once('a', () => 'x'.repeat(200_000)));
+    await one.run((locker) =>
+      locker.once('awaited', async () => {
+        waiting = other.locker.once('awaited', () => 'second');
+        await nodes.clock.sleep(50);
+        return 'first';
+      }),
+    );
 
-    expect(performance.now() - doneAt).to.be.below(3200);
-    nodes.heal();
-    await remote.close();
+    const ttls = ['a', 'awaited'].map((name) => redis.send('PTTL', [`{lock:${name}}:result`]));
+    const [short, long] = await Promise.all(ttls);
+
+    expect(short).to.be.within(4900, 5000);
+    expect(long, 'a process that waits may be stopped').to.be.within(59_900, 60_000);
+    expect(await other.run(async () => waiting)).to.equal('first');
   });
 
-  together(
-    'keeps its result for `keepMs` after the run, also when Redis stores it later',
-    async () => {
-      await using nodes = await Nodes.start(1);
-      await using remote = new Locker(nodes.connectThroughProxies(), {nodeTimeoutMs: 300});
-      await using locker = new Locker(nodes.connect());
-      const name = newName();
-      await remote.once(newName(), () => {});
+  it('lets the next waiter run its work within the TTL of a process that was killed', async () => {
+    const [runner, next] = [await start({ttlMs: 1000}), await start()];
+    void runner.machine.run(() => runner.locker.once('a', () => new Deferred().promise));
+    await nodes.clock.advance(50);
+    const waiting = next.locker.once('a', () => 'second');
 
-      await remote.once(name, () => nodes.proxy(0).hold('toServer'), {keepMs: 100});
-      nodes.heal();
-      await until(async () => (await nodes.redis(0).exists(`{lock:${name}}:result`)) === 1);
+    runner.machine.kill();
 
-      expect(await locker.once(name, () => 'second')).to.equal('second');
-    },
-  );
+    expect(await nodes.clock.until(waiting, 1050)).to.equal('second');
+  });
+
+  it('does not begin its work when the lock was lost while Redis was silent', async () => {
+    let reads = 0;
+    let silence: Promise<void> | undefined;
+    const slow = new Locker({
+      send: async (command, args) => {
+        if (args[0] === readResult.sha1) reads += 1;
+        // It follows the acquisition of the lock, which nobody extends meanwhile.
+        if (reads === 2) silence ??= nodes.clock.sleep(210);
+        await silence;
+        return redis.send(command, args);
+      },
+    });
+    const ids: number[] = [];
+    slow.on('acquired', ({id}) => ids.push(id));
+
+    const wasHeld = await nodes.clock.until(slow.once('a', ({isHeld}) => isHeld, {ttlMs: 200}));
+
+    expect(wasHeld).to.equal(true);
+    expect(reads).to.equal(3);
+    expect(new Set(ids).size, 'each lock has an id of its own').to.equal(2);
+  });
+
+  it('throws a QuorumError within `timeoutMs` when Redis does not reply', async () => {
+    const process = await start();
+    redis.pause();
+    let error: unknown;
+
+    const tookMs = await inMs(async () => {
+      error = await rejectionOf(
+        process.run((locker) => locker.once('a', () => {}, {timeoutMs: 200})),
+      );
+    });
+
+    expect(error).to.be.an.instanceOf(QuorumError);
+    expect(tookMs).to.be.within(200, 210);
+  });
+
+  describe('when its result cannot be stored in time,', () => {
+    it('returns its result to the caller when Redis fails during the run', async () => {
+      const process = await start({nodeTimeoutMs: 100});
+
+      const result = await process.run((locker) =>
+        locker.once('a', () => {
+          redis.pause();
+          return 'a token that can be requested once';
+        }),
+      );
+
+      expect(result).to.equal('a token that can be requested once');
+    });
+
+    it('returns its result after two seconds when Redis does not reply any more', async () => {
+      const process = await start();
+
+      const tookMs = await inMs(() =>
+        process.run((locker) => locker.once('a', () => redis.pause())),
+      );
+
+      expect(tookMs).to.be.within(2000, 2100);
+    });
+
+    it('keeps its result for `keepMs` after the run, also when Redis stores it later', async () => {
+      const [process, later] = [await start({nodeTimeoutMs: 300}), await start()];
+
+      await process.run((locker) => locker.once('a', () => redis.pause(), {keepMs: 100}));
+      redis.resume();
+      await nodes.clock.advance(10);
+
+      expect(await redis.send('EXISTS', ['{lock:a}:result'])).to.equal(1);
+      expect(await later.run((locker) => locker.once('a', () => 'second'))).to.equal('second');
+    });
+  });
 });

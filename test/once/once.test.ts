@@ -2,6 +2,7 @@ import {expect} from 'chai';
 import {Locker, LockTimeoutError, type Lock, type LockEvents} from 'holdfast';
 
 import {Deferred} from '../support/deferred.js';
+import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {cluster, oneNode} from '../support/topologies.js';
 import {rejectionOf} from '../support/rejection.js';
@@ -82,16 +83,23 @@ for (const layout of [oneNode, cluster]) {
       expect(results).to.deep.equal([1, 2]);
     });
 
-    it('gives its result to later callers for `keepMs`', async () => {
+    it('gives its result to later callers while it is kept', async () => {
       const name = newName();
       let runs = 0;
       const call = (locker: Locker): Promise<number> =>
-        locker.once(name, () => (runs += 1), {keepMs: 500});
+        locker.once(name, () => (runs += 1), {keepMs: 60_000});
 
       const results = [await call(one), await call(one), await call(other)];
 
       expect(results).to.deep.equal([1, 1, 1]);
-      await until(async () => (await call(other)) === 2, 1000);
+    });
+
+    it('runs its work again when `keepMs` is over', async () => {
+      const name = newName();
+
+      await one.once(name, () => 'first', {keepMs: 20});
+
+      await until(async () => (await other.once(name, () => 'second')) === 'second');
     });
 
     it('shares and keeps `undefined`', async () => {
@@ -132,68 +140,6 @@ for (const layout of [oneNode, cluster]) {
       expect(await rejectionOf(run.result)).to.equal(mistake);
       expect(await same).to.equal(mistake);
       expect(await next).to.equal('second');
-    });
-
-    it('lets each caller wait for its own `timeoutMs` and `signal`, and no longer in Redis than one of them', async () => {
-      const name = newName();
-      const stop = new AbortController();
-      const run = await begin<string>(name);
-      const brief = [one, other].map((locker) =>
-        rejectionOf(locker.once(name, secondRun, {timeoutMs: 250})),
-      );
-      const stopped = rejectionOf(other.once(name, secondRun, {signal: stop.signal}));
-
-      const [same, another] = await Promise.all(brief);
-      expect(same).to.be.an.instanceOf(LockTimeoutError).with.property('holder', 'this process');
-      expect(another).to.be.an.instanceOf(LockTimeoutError).with.property('resources');
-      await haveWaiters(name, 1);
-      stop.abort(new Error('enough'));
-
-      expect(await stopped).to.equal(stop.signal.reason);
-      await haveWaiters(name, 0);
-      run.work.resolve('done');
-      expect(await run.result).to.equal('done');
-    });
-
-    it('publishes one `failed` event for each caller that waits in vain, and none for an error of its work', async () => {
-      const name = newName();
-      const events: LockEvents['failed'][] = [];
-      const stop = other.on('failed', (event) => events.push(event));
-      const run = await begin<string>(name);
-      const options = {label: 'late', timeoutMs: 100};
-
-      const errors = await Promise.all(
-        [name, name].map((each) => rejectionOf(other.once(each, secondRun, options))),
-      );
-      run.work.resolve('done');
-      await run.result;
-      await rejectionOf(other.once(name, () => Promise.reject(new Error('of the work'))));
-      stop();
-
-      for (const error of errors) {
-        expect(error).to.be.an.instanceOf(LockTimeoutError).with.property('timeoutMs', 100);
-        expect(String(error)).to.include(`process ${process.pid}`);
-      }
-      expect(events.map(({error}) => error)).to.have.members(errors);
-      for (const event of events) {
-        expect(event).to.deep.include({resources: [name], mode: 'exclusive', label: 'late'});
-        expect(event.waitedMs).to.be.above(90);
-      }
-    });
-
-    it('does not stop its work after `timeoutMs`', async () => {
-      const name = newName();
-
-      const result = await one.once(
-        name,
-        async () => {
-          const call = other.once(name, () => 'another', {timeoutMs: 1100});
-          return rejectionOf(call).then(() => 'done');
-        },
-        {timeoutMs: 1000},
-      );
-
-      expect(result).to.equal('done');
     });
 
     it('returns the result of a later run when its lock was lost, and keeps that one', async () => {
@@ -238,3 +184,90 @@ for (const layout of [oneNode, cluster]) {
     });
   });
 }
+
+describe('once, with time limits,', () => {
+  const nodes = new MemoryNodes();
+  let one: Locker;
+  let other: Locker;
+
+  beforeEach(() => {
+    one = nodes.start({}, nodes.all.slice(0, 1)).locker;
+    other = nodes.start({}, nodes.all.slice(0, 1)).locker;
+  });
+
+  /** Begins a run of five seconds in the first process. */
+  async function begin(options?: {timeoutMs: number}): Promise<{result: Promise<string>}> {
+    const result = one.once('a', () => nodes.clock.sleep(5000).then(() => 'done'), options);
+    await nodes.clock.advance(50);
+    return {result};
+  }
+
+  async function waiters(): Promise<number> {
+    await nodes.clock.advance(10);
+    return (await nodes.clock.until(one.inspect('a'))).waiters;
+  }
+
+  it('gives its result to later callers for `keepMs`', async () => {
+    let runs = 0;
+    const call = (locker: Locker): Promise<number> =>
+      nodes.clock.until(locker.once('a', () => (runs += 1), {keepMs: 500}));
+    await call(one);
+
+    await nodes.clock.advance(480);
+    expect([await call(one), await call(other)]).to.deep.equal([1, 1]);
+    await nodes.clock.advance(20);
+    expect(await call(other)).to.equal(2);
+  });
+
+  it('lets each caller wait for its own `timeoutMs` and `signal`, and no longer in Redis than one of them', async () => {
+    const stop = new AbortController();
+    const run = await begin();
+    const brief = [one, other].map((locker) =>
+      rejectionOf(locker.once('a', secondRun, {timeoutMs: 250})),
+    );
+    const stopped = rejectionOf(other.once('a', secondRun, {signal: stop.signal}));
+
+    const [same, another] = await nodes.clock.until(Promise.all(brief));
+    expect(same).to.be.an.instanceOf(LockTimeoutError).with.property('holder', 'this process');
+    expect(another).to.be.an.instanceOf(LockTimeoutError).with.property('resources');
+    expect(await waiters()).to.equal(1);
+    stop.abort(new Error('enough'));
+
+    expect(await nodes.clock.until(stopped)).to.equal(stop.signal.reason);
+    expect(await waiters()).to.equal(0);
+    expect(await nodes.clock.until(run.result)).to.equal('done');
+  });
+
+  it('publishes one `failed` event for each caller that waits in vain, and none for an error of its work', async () => {
+    const events: LockEvents['failed'][] = [];
+    other.on('failed', (event) => events.push(event));
+    const run = await begin();
+    const options = {label: 'late', timeoutMs: 100};
+
+    const calls = [1, 2].map(() => rejectionOf(other.once('a', secondRun, options)));
+    const errors = await nodes.clock.until(Promise.all(calls));
+    await nodes.clock.until(run.result);
+    await nodes.clock.until(
+      rejectionOf(other.once('a', () => Promise.reject(new Error('of the work')))),
+    );
+
+    for (const error of errors) {
+      expect(error).to.be.an.instanceOf(LockTimeoutError).with.property('timeoutMs', 100);
+      expect(String(error)).to.include(`process ${process.pid}`);
+    }
+    expect(events.map(({error}) => error)).to.have.members(errors);
+    for (const event of events) {
+      expect(event).to.deep.include({resources: ['a'], mode: 'exclusive', label: 'late'});
+      expect(event.waitedMs).to.be.at.least(100);
+    }
+  });
+
+  it('does not stop its work after `timeoutMs`', async () => {
+    const run = await begin({timeoutMs: 1000});
+    const waiting = other.once('a', secondRun);
+
+    const results = await nodes.clock.until(Promise.all([run.result, waiting]));
+
+    expect(results).to.deep.equal(['done', 'done']);
+  });
+});

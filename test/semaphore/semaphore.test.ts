@@ -99,7 +99,7 @@ for (const layout of layouts) {
       );
 
       const permit = await one.acquire();
-      await rejectionOf(other.acquire({timeoutMs: 300}));
+      await rejectionOf(other.acquire({timeoutMs: 30}));
       await permit.release();
       const lost = await other.acquire();
       await lockers.one.forceRelease(lost.resources[0] ?? '');
@@ -109,55 +109,6 @@ for (const layout of layouts) {
       expect([...names]).to.have.members(
         ['acquired', 'released', 'failed', 'lost'].map((event) => `${event} ${name}`),
       );
-    });
-
-    it('gives the events of one call the same id, and the error that the caller gets', async () => {
-      const [one, other] = both(2);
-      const held = [await one.acquire(), await one.acquire()];
-      const ids: number[] = [];
-      const errors: unknown[] = [];
-      const stops = [
-        lockers.other.on('waiting', ({id}) => ids.push(id)),
-        lockers.other.on('acquired', ({id}) => ids.push(id)),
-        lockers.other.on('released', ({id}) => ids.push(id)),
-        lockers.other.on('failed', ({error}) => errors.push(error)),
-      ];
-
-      const waiting = other.acquire();
-      await until(() => ids.length === 1);
-      await held[0]?.release();
-      const permit = await waiting;
-      const error = await rejectionOf(other.acquire({timeoutMs: 100}));
-      await permit.release();
-      for (const stop of stops) stop();
-      await held[1]?.release();
-
-      expect(errors).to.deep.equal([error]);
-      expect(ids).to.have.length(4);
-      expect(new Set(ids.filter((_, index) => index !== 2)).size).to.equal(1);
-    });
-
-    it('has one event for each caller that waits, or fails', async () => {
-      const [one, other] = both(3);
-      const events: string[] = [];
-      const stops = [
-        lockers.other.on('waiting', () => events.push('waiting')),
-        lockers.other.on('waited', () => events.push('waited')),
-        lockers.other.on('failed', () => events.push('failed')),
-        lockers.other.on('acquired', () => events.push('acquired')),
-      ];
-      const held = [await one.acquire(), await one.acquire(), await one.acquire()];
-
-      await rejectionOf(other.acquire({timeoutMs: 300}));
-      const waiting = other.acquire({timeoutMs: 20_000});
-      await until(() => events.length === 4);
-      await held[0]?.release();
-      await (await waiting).release();
-      for (const stop of stops) stop();
-      await Promise.all(held.map((permit) => permit.release()));
-
-      expect(events.slice(0, 4)).to.deep.equal(['waiting', 'waited', 'failed', 'waiting']);
-      expect(events.slice(4)).to.include.members(['waited', 'acquired']).and.not.include('failed');
     });
 
     it('ends the wait of a caller whose signal aborts, also if a listener does that', async () => {
@@ -172,24 +123,72 @@ for (const layout of layouts) {
       expect(reason).to.equal('enough');
       expect(await permit.release()).to.equal(true);
     });
+  });
+}
+
+for (const count of [1, 3]) {
+  describe(`a semaphore whose callers time out, on ${count} of the nodes`, () => {
+    const memory = new MemoryNodes();
+    let locker: Locker;
+    let semaphore: Semaphore;
+    /** All permits, which another process holds. */
+    let held: readonly Permit[];
+
+    beforeEach(async () => {
+      const nodes = memory.all.slice(0, count);
+      held = await memory.start({}, nodes).run(async (holder) => {
+        const same = holder.semaphore('api', {permits: 2});
+        return [await same.acquire(), await same.acquire()];
+      });
+      ({locker} = memory.start({}, nodes));
+      semaphore = locker.semaphore('api', {permits: 2});
+    });
+
+    const waitInVain = (): Promise<unknown> =>
+      memory.clock.until(rejectionOf(semaphore.acquire({timeoutMs: 300})));
+
+    async function waitForRelease(): Promise<Permit> {
+      const waiting = semaphore.acquire();
+      await memory.clock.advance(50);
+      await memory.clock.until(at(held, 0).release());
+      return memory.clock.until(waiting);
+    }
+
+    it('gives the events of one call the same id, and the error that the caller gets', async () => {
+      const ids: number[] = [];
+      const errors: unknown[] = [];
+      for (const event of ['waiting', 'acquired', 'released'] as const) {
+        locker.on(event, ({id}) => ids.push(id));
+      }
+      locker.on('failed', ({error}) => errors.push(error));
+
+      const permit = await waitForRelease();
+      const error = await waitInVain();
+      await memory.clock.until(permit.release());
+
+      expect(errors).to.deep.equal([error]);
+      expect(ids).to.have.length(4);
+      expect(new Set(ids.filter((_, index) => index !== 2)).size).to.equal(1);
+    });
+
+    it('has one event for each caller that waits, or fails', async () => {
+      const events: string[] = [];
+      for (const event of ['waiting', 'waited', 'failed', 'acquired'] as const) {
+        locker.on(event, () => events.push(event));
+      }
+
+      await waitInVain();
+      await waitForRelease();
+
+      expect(events.slice(0, 4)).to.deep.equal(['waiting', 'waited', 'failed', 'waiting']);
+      expect(events.slice(4)).to.have.members(['waited', 'acquired']);
+    });
 
     it('says who holds all permits when a caller has waited in vain', async () => {
-      const name = newName();
-      const [one, other] = both(2, name);
-      await Promise.all([one.acquire(), one.acquire()]);
-
-      // The lookup of the holder ends after 100 ms, so a call that came back later is repeated.
-      let error: unknown;
-      await until(async () => {
-        const startedAt = performance.now();
-        error = await rejectionOf(other.acquire({timeoutMs: 300}));
-        return performance.now() - startedAt < 390;
-      });
-
-      expect(error)
+      expect(await waitInVain())
         .to.have.property('message')
         .that.matches(
-          /^Could not acquire the lock on "\S+" within 300 ms: 2 of 2 permits are held by process \d+ on /,
+          /^Could not acquire the lock on "api" within 300 ms: 2 of 2 permits are held by process \d+ on /,
         );
     });
   });
@@ -267,6 +266,29 @@ describe('a semaphore', () => {
 
     // The other process serves its callers for 250 ms at most.
     expect(waitedMs).to.be.below(400);
+  });
+
+  it('does not give a permit back to a holder whose extension arrives after the end', async () => {
+    const {clock} = memory;
+    const redis = at(memory.all, 0);
+    let extension: (() => Promise<unknown>) | undefined;
+    const client: RedisClient = {
+      send(command, args) {
+        if (args[0] !== extendShared.sha1) return redis.send(command, args);
+        extension ??= () => redis.send('EVAL', [extendShared.text, ...args.slice(1)]);
+        return new Promise(() => {});
+      },
+    };
+    const slow = new Locker(client, {ttlMs: 400}).semaphore('api', {permits: 1});
+    const other = new Locker(redis).semaphore('api', {permits: 1});
+    const late = await clock.until(slow.acquire({keepAlive: false}));
+    late.extend().catch(() => {});
+
+    const next = await clock.until(other.acquire());
+    expect(await extension?.()).to.deep.equal([0]);
+    await clock.until(next.release());
+
+    expect(await clock.until(other.tryAcquire())).not.to.equal(undefined);
   });
 
   it('refuses more permits than it has, and more than one on several nodes', async () => {
@@ -371,30 +393,6 @@ describe('a semaphore', () => {
     await rejectionOf(lost.extend());
 
     expect([lost.signal.aborted, held.signal.aborted]).to.deep.equal([true, false]);
-  });
-
-  it('does not give a permit back to a holder whose extension arrives after the end', async () => {
-    const topology = await oneNode.get();
-    const redis = at(topology.direct, 0);
-    let extension: (() => Promise<unknown>) | undefined;
-    const client: RedisClient = {
-      send(command, args) {
-        if (args[0] !== extendShared.sha1) return redis.call(command, ...args);
-        extension ??= () => redis.call('EVAL', extendShared.text, ...args.slice(1));
-        return new Promise(() => {});
-      },
-    };
-    await using slow = new Locker(client, {ttlMs: 400, nodeTimeoutMs: 50});
-    await using other = new Locker(topology.connect());
-    const name = newName();
-    const late = await slow.semaphore(name, {permits: 1}).acquire({keepAlive: false});
-    late.extend().catch(() => {});
-
-    const next = await other.semaphore(name, {permits: 1}).acquire();
-    expect(await extension?.()).to.deep.equal([0]);
-    await next.release();
-
-    expect(await other.semaphore(name, {permits: 1}).tryAcquire()).not.to.equal(undefined);
   });
 
   it('refuses wrong arguments before anything is sent', async () => {

@@ -5,9 +5,10 @@ import {once} from 'node:events';
 import {text} from 'node:stream/consumers';
 import {fileURLToPath} from 'node:url';
 
-import {inMs} from '../../support/in-ms.js';
 import {newName} from '../../support/names.js';
+import {at, keyOf} from '../../support/nodes.js';
 import type {Layout} from '../../support/topologies.js';
+import {until} from '../../support/until.js';
 import type {Calls} from '../workers/callers.worker.js';
 
 const worker = fileURLToPath(new URL('../workers/callers.worker.js', import.meta.url));
@@ -33,7 +34,7 @@ export function describeProcesses(layout: Layout): void {
       expect(new Set(results).size).to.equal(1);
     });
 
-    it('lets the next waiter run its work within the TTL of a process that was killed', async () => {
+    it('lets the next waiter run its work when the lock of a killed process expires', async () => {
       const topology = await layout.get();
       const {place} = topology;
       await using locker = new Locker(topology.connect());
@@ -43,10 +44,11 @@ export function describeProcesses(layout: Layout): void {
       const waiting = locker.once(name, () => 'second');
 
       runner.kill('SIGKILL');
-      const tookMs = await inMs(() => waiting);
+      await once(runner, 'exit');
+      await until(async () => (await locker.inspect(name)).waiters === 1);
+      await at(topology.connect(), 0).pexpire(keyOf(name), 1);
 
       expect(await waiting).to.equal('second');
-      expect(tookMs).to.be.below(1500);
     });
   });
 }

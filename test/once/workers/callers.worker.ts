@@ -17,7 +17,7 @@ export interface Calls {
 
 const {place, name, callers, processes} = JSON.parse(process.argv[2] ?? '') as Calls;
 const clients = connectTo(place);
-const locker = new Locker(clients, {ttlMs: 1000, timeoutMs: 30_000});
+const locker = new Locker(clients, {ttlMs: 60_000, timeoutMs: 30_000});
 
 async function work(): Promise<number> {
   process.stdout.write('running\n');
