@@ -133,6 +133,37 @@ describe('forceRelease', () => {
     });
   });
 
+  describe('beside short TTLs', () => {
+    const nodes = new MemoryNodes();
+
+    it('frees the lock when the other readers have expired', async () => {
+      const {clock} = nodes;
+      const {locker} = nodes.start(long);
+      const reader = await clock.until(locker.acquire('x', {mode: 'shared'}));
+      await clock.until(locker.acquire('x', {mode: 'shared', ttlMs: 300, keepAlive: false}));
+      const writing = locker.acquire('x', {timeoutMs: 5000});
+
+      const wasHeld = await nodes
+        .start()
+        .run((other) => other.forceRelease('x', {token: reader.token}));
+
+      expect(wasHeld).to.equal(true);
+      expect((await clock.until(writing)).isHeld).to.equal(true);
+    });
+
+    it('is noticed with the next extension by a holder that cannot be notified', async () => {
+      const clients = nodes.all.map((node) => ({
+        send: (command: string, args: string[]) => node.send(command, args),
+      }));
+      const lock = await nodes.clock.until(new Locker(clients, {ttlMs: 600}).acquire('x'));
+
+      await nodes.start().run((other) => other.forceRelease('x'));
+      await nodes.clock.advance(600 / 3);
+
+      expect(lock.signal.aborted).to.equal(true);
+    });
+  });
+
   describe('with three nodes', () => {
     let nodes: readonly MemoryRedis[];
     let locker: Locker;
@@ -195,8 +226,8 @@ describe('forceRelease', () => {
     it('releases one of thousands of readers, or all of them', async () => {
       const readers = Array.from({length: 9000}, (_, index) => `reader ${index}`);
       for (const node of nodes) {
-        await node.send('SET', ['lock:x', 'shared', 'PX', '9000']);
-        const entries = readers.flatMap((reader) => [String(Date.now() + 9000), reader]);
+        await node.send('SET', ['lock:x', 'shared', 'PX', '60000']);
+        const entries = readers.flatMap((reader) => [String(Date.now() + 60_000), reader]);
         await node.send('ZADD', ['{lock:x}:readers', ...entries]);
       }
 
@@ -205,28 +236,6 @@ describe('forceRelease', () => {
       expect((await other.inspect('x')).readers).to.have.length(8999);
       expect(await other.forceRelease('x', {token: 'shared'})).to.equal(true);
       expect(await other.inspect('x')).to.include({isHeld: false});
-    });
-
-    it('frees the lock when the other readers have expired', async () => {
-      const reader = await locker.acquire('x', {mode: 'shared', ttlMs: 60_000});
-      await locker.acquire('x', {mode: 'shared', ttlMs: 300, keepAlive: false});
-      const writing = locker.acquire('x', {timeoutMs: 5000});
-
-      expect(await other.forceRelease('x', {token: reader.token})).to.equal(true);
-
-      expect((await writing).isHeld).to.equal(true);
-    });
-
-    it('is noticed with the next extension by a holder that cannot be notified', async () => {
-      const clients = nodes.map((node) => ({
-        send: (command: string, args: string[]) => node.send(command, args),
-      }));
-      await using unsubscribed = new Locker(clients, {ttlMs: 600});
-      const lock = await unsubscribed.acquire('x');
-
-      await other.forceRelease('x');
-
-      await isLost(lock);
     });
 
     it('works while one node does not reply', async () => {

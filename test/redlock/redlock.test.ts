@@ -5,11 +5,10 @@ import {execFile} from 'node:child_process';
 import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
-import {inMs} from '../support/in-ms.js';
+import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
-import {Nodes} from '../support/nodes.js';
+import {at, Nodes} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
-import {until} from '../support/until.js';
 import {Original} from './support/original.js';
 
 const leaving = fileURLToPath(new URL('workers/leaving.worker.js', import.meta.url));
@@ -20,24 +19,12 @@ describe('holdfast/redlock', () => {
   let nodes: Nodes;
 
   before(async () => {
-    nodes = await Nodes.start(3);
+    nodes = await Nodes.start(1);
   });
 
   after(() => nodes.stop());
 
-  it('gives up soon after its retry window when Redis does not reply', async () => {
-    await using silent = await Nodes.start(1);
-    const redlock = new Redlock(silent.connectThroughProxies());
-    await (await redlock.acquire([newName()], 10_000)).release();
-    silent.proxy(0).hold();
-
-    const tookMs = await inMs(() => rejectionOf(redlock.acquire([newName()], 10_000, ONCE)));
-
-    expect(tookMs).to.be.below(3000);
-  });
-
-  /** A new instance on the first node. */
-  const onOne = (Class: typeof Redlock): Redlock => new Class(nodes.connect().slice(0, 1));
+  const create = (Class: typeof Redlock): Redlock => new Class(nodes.connect());
 
   for (const [title, Class] of Object.entries({original: Original, 'drop-in': Redlock})) {
     describe(`the ${title}`, () => {
@@ -45,7 +32,7 @@ describe('holdfast/redlock', () => {
         const names = [newName(), newName()];
         const redis = nodes.redis(0);
 
-        const lock = await onOne(Class).acquire(names, 100 * DAY_MS);
+        const lock = await create(Class).acquire(names, 100 * DAY_MS);
         const ttls = await Promise.all(names.map((name) => redis.pttl(name)));
 
         expect(lock.resources).to.deep.equal(names);
@@ -57,17 +44,17 @@ describe('holdfast/redlock', () => {
       });
 
       it('takes numbers as names, and null for the settings', async () => {
-        const redlock = onOne(Class);
+        const redlock = create(Class);
         const name = Math.floor(1e12 * Math.random());
 
-        const lock = await redlock.acquire([name as never], 1000, null as never);
+        const lock = await redlock.acquire([name as never], 10_000, null as never);
 
         expect(await nodes.redis(0).get(String(name))).to.equal(lock.value);
         await lock.release();
       });
 
       it('extends a lock, which keeps its value', async () => {
-        const lock = await onOne(Class).acquire([newName()], 1000);
+        const lock = await create(Class).acquire([newName()], 10_000);
 
         const extended = await lock.extend(60_000);
 
@@ -78,12 +65,12 @@ describe('holdfast/redlock', () => {
 
       it('returns the result of a routine, or throws its error, and releases the lock', async () => {
         const name = newName();
-        const redlock = onOne(Class);
+        const redlock = create(Class);
         const failure = new Error('failed');
 
-        const result = await redlock.using([name], 1000, async (signal) => signal.aborted);
+        const result = await redlock.using([name], 10_000, async (signal) => signal.aborted);
         const error = await rejectionOf(
-          redlock.using([name], 1000, ONCE, () => Promise.reject(failure)),
+          redlock.using([name], 10_000, ONCE, () => Promise.reject(failure)),
         );
 
         expect([result, error]).to.deep.equal([false, failure]);
@@ -92,12 +79,12 @@ describe('holdfast/redlock', () => {
 
       it('says which clients refused the lock, and emits their errors', async () => {
         const name = newName();
-        await onOne(Class).acquire([name], 10_000);
-        const redlock = onOne(Class);
+        await create(Class).acquire([name], 10_000);
+        const redlock = create(Class);
         const emitted: Error[] = [];
         redlock.on('error', (error: Error) => emitted.push(error));
 
-        const error = (await rejectionOf(redlock.acquire([name], 1000, ONCE))) as ExecutionError;
+        const error = (await rejectionOf(redlock.acquire([name], 10_000, ONCE))) as ExecutionError;
         const [stats] = (await Promise.all(error.attempts)) as [ExecutionStats];
 
         expect(error.name).to.equal('ExecutionError');
@@ -113,35 +100,35 @@ describe('holdfast/redlock', () => {
       });
 
       it('says that a lock has expired that cannot be extended', async () => {
-        const lock = await onOne(Class).acquire([newName()], 1000);
+        const lock = await create(Class).acquire([newName()], 10_000);
         await lock.release();
 
-        const error = await rejectionOf(lock.extend(1000));
+        const error = await rejectionOf(lock.extend(10_000));
 
         expect(error).to.have.property('name', 'ExecutionError');
         expect(String(error)).to.equal('ExecutionError: Cannot extend an already-expired lock.');
       });
 
       it('lets a subclass or a test replace how it acquires locks', async () => {
-        const redlock = onOne(Class);
+        const redlock = create(Class);
         const acquired: string[][] = [];
-        const plain = onOne(Class);
+        const plain = create(Class);
         redlock.acquire = (resources, ...rest) => {
           acquired.push(resources);
           return plain.acquire(resources, ...rest);
         };
         const name = newName();
 
-        await redlock.using([name], 1000, async () => {});
+        await redlock.using([name], 10_000, async () => {});
 
         expect(acquired).to.deep.equal([[name]]);
       });
 
       it('runs a routine that has nothing to lock', async () => {
-        const redlock = onOne(Class);
+        const redlock = create(Class);
 
-        const result = await redlock.using([], 1000, async (signal) => signal.aborted);
-        const lock = await (await redlock.acquire([], 1000)).extend(2000);
+        const result = await redlock.using([], 10_000, async (signal) => signal.aborted);
+        const lock = await (await redlock.acquire([], 10_000)).extend(10_000);
         await lock.release();
 
         expect(result).to.equal(false);
@@ -149,11 +136,11 @@ describe('holdfast/redlock', () => {
 
       it('takes settings that are fractions, or no numbers', async () => {
         const settings = {retryDelay: 1000 / 300, retryCount: 2, retryJitter: '5'} as object;
-        const redlock = new Class(nodes.connect().slice(0, 1), settings);
+        const redlock = new Class(nodes.connect(), settings);
         const name = newName();
         await redlock.acquire([name], 10_000);
 
-        const error = await rejectionOf(redlock.acquire([name], 1000));
+        const error = await rejectionOf(redlock.acquire([name], 10_000));
 
         expect(error).to.have.property('name', 'ExecutionError');
       });
@@ -164,16 +151,16 @@ describe('holdfast/redlock', () => {
 
       it('releases a lock that another process has acquired, given its value', async () => {
         const name = newName();
-        const {resources, value} = await onOne(Class).acquire([name], 10_000);
+        const {resources, value} = await create(Class).acquire([name], 10_000);
 
-        await onOne(Class).release({resources, value} as Lock);
+        await create(Class).release({resources, value} as Lock);
 
         expect(await nodes.redis(0).exists(name)).to.equal(0);
       });
 
       it('leaves a lock that was not released when it quits', async () => {
         const name = newName();
-        const redlock = onOne(Class);
+        const redlock = create(Class);
         await redlock.acquire([name], 10_000);
 
         await redlock.quit();
@@ -203,92 +190,35 @@ describe('holdfast/redlock', () => {
   it('locks a name once that is given twice', async () => {
     const name = newName();
 
-    const lock = await onOne(Redlock).acquire([name, name], 1000);
+    const lock = await create(Redlock).acquire([name, name], 10_000);
 
     expect(lock.resources).to.deep.equal([name]);
     await lock.release();
   });
 
-  it('acquires a lock although one of three nodes is blocked by somebody else', async () => {
-    const name = newName();
-    await nodes.redis(0).set(name, 'other', 'PX', 250);
-    await nodes.redis(1).set(name, 'other', 'PX', 60_000);
-
-    const lock = await new Redlock(nodes.connect()).acquire([name], 10_000);
-
-    expect(await nodes.redis(0).get(name)).to.equal(lock.value);
-    expect(await nodes.redis(2).get(name)).to.equal(lock.value);
-    await lock.release();
-  });
-
-  it('returns a lock with its full duration, however long it has waited', async () => {
-    const name = newName();
-    await nodes.redis(0).set(name, 'other', 'PX', 900);
-
-    const lock = await onOne(Redlock).acquire([name], 500);
-
-    expect(lock.expiration - Date.now()).to.be.within(300, 500);
-    await lock.release();
-  });
-
-  it('aborts the signal before the lock can expire, and throws the error of the routine', async () => {
-    const name = newName();
-    const failure = new Error('failed');
-    let reason: Error | undefined;
-    const section = onOne(Redlock).using([name], 1000, async (signal, {lock}) => {
-      await nodes.redis(0).set(name, 'thief', 'PX', 60_000);
-      await until(() => signal.aborted, 1000);
-      reason = signal.error;
-      expect(lock.expiration).to.equal(0);
-      throw failure;
-    });
-
-    expect(await rejectionOf(section)).to.equal(failure);
-    expect(reason).to.be.an.instanceOf(ExecutionError);
-  });
-
   it('says what to use in place of a mock when that is used', async () => {
     const redlock = new Redlock([{on() {}} as never]);
 
-    expect(String(await rejectionOf(redlock.acquire(['a'], 1000)))).to.include('MemoryRedis');
+    expect(String(await rejectionOf(redlock.acquire(['a'], 10_000)))).to.include('MemoryRedis');
   });
 
   it('works with a `MemoryRedis`, which has nothing to close', async () => {
     const redlock = new Redlock([new MemoryRedis()]);
-    const lock = await redlock.acquire(['a'], 1000);
+    const lock = await redlock.acquire(['a'], 10_000);
 
     await lock.release();
 
     await redlock.quit();
   });
 
-  it('rejects at once when a lock was lost', async () => {
-    const [one, two] = [newName(), newName()];
-    const redlock = onOne(Redlock);
-    const lock = await redlock.acquire([one], 10_000);
-    await nodes.redis(0).del(one);
-    const errors: unknown[] = [];
-
-    const ms = await inMs(async () => {
-      errors.push(await rejectionOf(lock.release()), await rejectionOf(lock.extend(1000)));
-      errors.push(
-        await rejectionOf(redlock.using([two], 1000, ONCE, () => nodes.redis(0).del(two))),
-      );
-      errors.push(await rejectionOf(new Lock(redlock, [one], 'unknown', [], 0).release()));
-    });
-
-    for (const error of errors) expect(error).to.be.an.instanceOf(ExecutionError);
-    expect(ms).to.be.below(1500);
-  });
-
   it('refuses invalid arguments before anything is sent', async () => {
-    const redlock = onOne(Redlock);
+    const redlock = create(Redlock);
     const calls = [
-      () => redlock.acquire('a' as unknown as string[], 1000),
+      () => redlock.acquire('a' as unknown as string[], 10_000),
       () => redlock.acquire(['a'], 0.5),
-      () => redlock.acquire(['a'], 1000, {retryCount: -2}),
-      () => redlock.using(['a'], 1000, {db: 1} as object, async () => {}),
-      () => redlock.using(['a'], 1000, undefined as unknown as () => void),
+      () => redlock.acquire(['a'], 10_000, {retryCount: -2}),
+      () => redlock.using(['a'], 10_000, {db: 1} as object, async () => {}),
+      () => redlock.using(['a'], 10_000, undefined as unknown as () => void),
       async () => new Redlock([]),
       async () => new Redlock(redlock.clients, {}, {acquireScript: 'return 1'}),
     ];
@@ -298,5 +228,73 @@ describe('holdfast/redlock', () => {
       expect(error instanceof TypeError || error instanceof RangeError, String(error)).to.be.true;
     }
     expect(await nodes.redis(0).exists('a')).to.equal(0);
+  });
+});
+
+describe('holdfast/redlock, in virtual time,', () => {
+  const nodes = new MemoryNodes();
+  let redis: MemoryRedis;
+  let redlock: Redlock;
+
+  beforeEach(() => {
+    redis = at(nodes.all, 0);
+    redlock = new Redlock([redis]);
+  });
+
+  it('gives up soon after its retry window when Redis does not reply', async () => {
+    await nodes.clock.until(redlock.using(['warm-up'], 10_000, async () => {}));
+    redis.pause();
+
+    const error = await nodes.clock.until(rejectionOf(redlock.acquire(['a'], 10_000, ONCE)), 2100);
+
+    expect(error).to.be.an.instanceOf(ExecutionError);
+  });
+
+  it('acquires a lock although one of three nodes is blocked by somebody else', async () => {
+    await redis.send('SET', ['a', 'other', 'PX', '250']);
+    await at(nodes.all, 1).send('SET', ['a', 'other', 'PX', '60000']);
+
+    const {value} = await nodes.clock.until(new Redlock(nodes.all).acquire(['a'], 10_000));
+
+    expect(await nodes.send('GET', 'a')).to.deep.equal([value, 'other', value]);
+  });
+
+  it('returns a lock with its full duration, however long it has waited', async () => {
+    await redis.send('SET', ['a', 'other', 'PX', '900']);
+
+    const lock = await nodes.clock.until(redlock.acquire(['a'], 500));
+
+    expect(lock.expiration - Date.now()).to.be.within(450, 500);
+  });
+
+  it('aborts the signal before the lock can expire, and throws the error of the routine', async () => {
+    const failure = new Error('failed');
+    let reason: Error | undefined;
+    const section = redlock.using(['a'], 1000, async (signal, {lock}) => {
+      await redis.send('SET', ['a', 'thief', 'PX', '60000']);
+      await nodes.clock.sleep(900);
+      expect(signal.aborted).to.equal(true);
+      reason = signal.error;
+      expect(lock.expiration).to.equal(0);
+      throw failure;
+    });
+
+    expect(await nodes.clock.until(rejectionOf(section))).to.equal(failure);
+    expect(reason).to.be.an.instanceOf(ExecutionError);
+  });
+
+  it('rejects at once when a lock was lost', async () => {
+    const lock = await nodes.clock.until(redlock.acquire(['a'], 10_000));
+    await redis.send('DEL', ['a']);
+    const calls: readonly (() => Promise<unknown>)[] = [
+      () => lock.release(),
+      () => lock.extend(1000),
+      () => redlock.using(['b'], 1000, ONCE, () => redis.send('DEL', ['b'])),
+      () => new Lock(redlock, ['a'], 'unknown', [], 0).release(),
+    ];
+
+    for (const call of calls) {
+      expect(await nodes.clock.until(rejectionOf(call()), 10)).to.be.an.instanceOf(ExecutionError);
+    }
   });
 });

@@ -27,11 +27,11 @@ describe('holdfast/redlock beside redlock 5', function () {
         const held = await one.acquire([`${tag}:a`, `${tag}:b`], 10_000);
 
         const refusals = await Promise.all([
-          rejectionOf(other.acquire([`${tag}:b`], 1000, ONCE)),
-          rejectionOf(other.acquire([`${tag}:c`, `${tag}:a`], 1000, ONCE)),
+          rejectionOf(other.acquire([`${tag}:b`], 10_000, ONCE)),
+          rejectionOf(other.acquire([`${tag}:c`, `${tag}:a`], 10_000, ONCE)),
         ]);
         const extended = await held.extend(15_000);
-        const refused = await rejectionOf(other.acquire([`${tag}:b`], 1000, ONCE));
+        const refused = await rejectionOf(other.acquire([`${tag}:b`], 10_000, ONCE));
         const order: string[] = [];
         const waiting = other.using([`${tag}:b`, `${tag}:c`], 5000, SOON, async () => {
           order.push('acquired');

@@ -1,6 +1,6 @@
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
-import {MemoryRedis} from 'holdfast/testing';
+import {MemoryRedis, VirtualClock} from 'holdfast/testing';
 import {execFile} from 'node:child_process';
 import {promisify} from 'node:util';
 
@@ -449,12 +449,12 @@ describe('an in-memory node', () => {
 
 describe('a Redis in memory whose clock starts in 1970, as fake timers do', () => {
   it('gives locks to those who wait', async () => {
-    const clock = {monotonic: () => performance.now(), wall: () => performance.now()};
+    using clock = new VirtualClock({startAt: 0}).install();
     const redis = new MemoryRedis({clock});
-    await using one = new Locker(redis, {clocks: clock});
-    await using other = new Locker(redis, {clocks: clock});
-    await one.acquire('a', {ttlMs: 200, keepAlive: false});
+    await clock.until(new Locker(redis).acquire('a', {ttlMs: 200, keepAlive: false}));
 
-    expect((await other.acquire('a', {timeoutMs: 2000})).isHeld).to.equal(true);
+    const lock = await clock.until(new Locker(redis).acquire('a', {timeoutMs: 2000}));
+
+    expect(lock.isHeld).to.equal(true);
   });
 });
