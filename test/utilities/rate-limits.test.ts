@@ -116,14 +116,12 @@ describe('the rate limits', () => {
     it('slidingWindowRateLimit never allows more than the limit in any window', async () => {
       const [limit, windowMs] = [5, 25];
       const taken: {sentAt: number; receivedAt: number}[] = [];
-      const end = performance.now() + 300;
-      while (performance.now() < end) {
+      while (taken.length < 8 * limit) {
         const sentAt = performance.now();
         const {allowed} = await slidingWindowRateLimit(server.redis, 'a', {windowMs, limit});
         if (allowed) taken.push({sentAt, receivedAt: performance.now()});
       }
 
-      expect(taken.length).to.be.greaterThan(10);
       for (const [index, last] of taken.slice(limit).entries()) {
         const first = taken[index]?.sentAt ?? Number.NaN;
         expect(last.receivedAt - first).to.be.at.least(windowMs - 2);
@@ -229,12 +227,12 @@ describe('the rate limits', () => {
       const options = {capacity: 4, refillPerSecond: 200};
       const start = performance.now();
       let taken = 0;
-      while (performance.now() < start + 200) {
+      while (taken < 40) {
         taken += (await tokenBucketRateLimit(server.redis, 'a', options)).allowed ? 1 : 0;
       }
       const seconds = (performance.now() - start) / 1000;
 
-      expect(taken).to.be.within(10, 4 + Math.ceil(seconds * 200) + 1);
+      expect(taken).to.be.at.most(4 + Math.ceil(seconds * 200) + 1);
     });
   });
 });

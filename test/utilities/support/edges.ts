@@ -14,8 +14,8 @@ const cases: Record<string, string> = {
     acquireLockWithInfo("a", "tok1", 9000)  ->  { acquired: false, retryAfterMs: 4000..5000 }`,
   'extendLock can shorten the TTL': `
     given  SET lock:a tok1 PX 60000
-    extendLock("a", "tok1", 1000)  ->  true
-    then   PTTL lock:a  =  1..1000`,
+    extendLock("a", "tok1", 9000)  ->  true
+    then   PTTL lock:a  =  8000..9000`,
   'extendLock sets a TTL if there is none': `
     given  SET lock:a tok1
     extendLock("a", "tok1", 5000)  ->  true
@@ -230,7 +230,7 @@ const cases: Record<string, string> = {
     tokenBucketRateLimit("a", { capacity: 6, refillPerSecond: 0.001, cost: 0 })  ->  { allowed: true, remaining: 3 }
     tokenBucketRateLimit("a", { capacity: 6, refillPerSecond: 0.001, cost: 3 })  ->  { allowed: true, remaining: 0 }
     given  HSET tokenbucket:b tokens 2.99999 last_refill 99999999999999
-    tokenBucketRateLimit("b", { capacity: 6, refillPerSecond: 0.001, cost: 3 })  ->  { allowed: false, remaining: 2, retryAfterMs: 10..11 }`,
+    tokenBucketRateLimit("b", { capacity: 6, refillPerSecond: 0.001, cost: 3 })  ->  { allowed: false, remaining: 2, retryAfterMs: 11 }`,
   'the largest capacity and the slowest refill are accepted': `
     tokenBucketRateLimit("a", { capacity: 9007199254740991, refillPerSecond: 1.7e308, cost: 9007199254740991 })  ->  { allowed: true, remaining: 0, resetAfterMs: 1 }
     tokenBucketRateLimit("b", { capacity: 1, refillPerSecond: 1.2e-13 })  ->  { allowed: true, remaining: 0, resetAfterMs: 8333333333000000..8333333334000000 }

@@ -30,14 +30,20 @@ const context = createContext({between: (min: number, max: number) => new Betwee
  *     functionName(arguments)  ->  throws RangeError (names ttlMs)
  *     functionName(arguments)  ->  throws ScriptError (code NOTINTEGER)
  *     then   COMMAND  =  reply
+ *
+ * A range is for a time that counts down from `b`. It may be below `a` if the example has taken that long.
  */
 export async function runExample(
   server: Inspected,
   client: SupportedClient,
   text: string,
+  now: () => number = () => performance.now(),
 ): Promise<void> {
+  const startedAt = now();
+  // The server rounds its times.
+  const elapsedMs = (): number => Math.ceil(now() - startedAt) + 1;
   for (const line of text.split('\n').map((one) => one.trim())) {
-    if (line !== '') await runLine(server, client, line);
+    if (line !== '') await runLine(server, client, line, elapsedMs);
   }
 }
 
@@ -54,21 +60,27 @@ export async function runExampleInMemory(text: string): Promise<void> {
     return redis.send(first, args);
   };
 
-  await runExample({command}, redis, text);
+  await runExample({command}, redis, text, () => clock.monotonic());
 }
 
-async function runLine(server: Inspected, client: SupportedClient, line: string): Promise<void> {
+async function runLine(
+  server: Inspected,
+  client: SupportedClient,
+  line: string,
+  elapsedMs: () => number,
+): Promise<void> {
   const [, state] = /^given +(.+)$/.exec(line) ?? [];
   if (state !== undefined) return void (await server.command(state));
 
   const [, query, reply] = /^then +(.+?) += +(.+)$/.exec(line) ?? [];
-  if (query !== undefined) return compare(await server.command(query), valueOf(reply), line);
+  if (query !== undefined)
+    return compare(await server.command(query), valueOf(reply), line, elapsedMs());
 
   const [, name = '', args, error, result] =
     /^(\w+)\((.*)\) +-> +(?:throws (.+)|(.+))$/.exec(line) ?? [];
   const call = Reflect.get(utilities, name) as (...all: unknown[]) => Promise<unknown>;
   const outcome = call(client, ...(valueOf(`[${args}]`) as unknown[]));
-  if (error === undefined) compare(await outcome, valueOf(result), line);
+  if (error === undefined) compare(await outcome, valueOf(result), line, elapsedMs());
   else
     expectError(
       await outcome.then(
@@ -84,13 +96,14 @@ function valueOf(text = ''): unknown {
   return runInContext(`(${text.replaceAll(/(-?\d+)\.\.(-?\d+)/g, 'between($1, $2)')})`, context);
 }
 
-function compare(actual: unknown, wanted: unknown, line: string): void {
+function compare(actual: unknown, wanted: unknown, line: string, elapsedMs: number): void {
   if (wanted instanceof Between) {
-    expect(actual, line).to.be.a('number').within(wanted.min, wanted.max);
+    const min = Math.min(wanted.min, wanted.max - elapsedMs);
+    expect(actual, line).to.be.a('number').within(min, wanted.max);
   } else if (typeof wanted === 'object' && wanted !== null) {
     expect(actual, line).to.be.an(Array.isArray(wanted) ? 'array' : 'object');
     for (const [name, value] of Object.entries(wanted)) {
-      compare(Reflect.get(actual as object, name), value, line);
+      compare(Reflect.get(actual as object, name), value, line, elapsedMs);
     }
     if (Array.isArray(wanted)) expect(actual, line).to.have.lengthOf(wanted.length);
   } else {

@@ -13,15 +13,15 @@ export const examples: Record<string, Record<string, string>> = {
   },
   extendLock: {
     owner: `
-      given  SET lock:inv:5 tok1 PX 2000
+      given  SET lock:inv:5 tok1 PX 9000
       extendLock("inv:5", "tok1", 15000)  ->  true
       then   PTTL lock:inv:5  =  14000..15000`,
     'not the owner': `
-      given  SET lock:inv:5 tok0 PX 2000
+      given  SET lock:inv:5 tok0 PX 9000
       extendLock("inv:5", "tok1", 15000)  ->  false
-      then   PTTL lock:inv:5  =  1..2000`,
+      then   PTTL lock:inv:5  =  8000..9000`,
     'TTL 0 is invalid': `
-      given  SET lock:inv:5 tok1 PX 2000
+      given  SET lock:inv:5 tok1 PX 9000
       extendLock("inv:5", "tok1", 0)  ->  throws RangeError (names ttlMs)
       then   EXISTS lock:inv:5  =  1`,
   },
@@ -59,7 +59,7 @@ export const examples: Record<string, Record<string, string>> = {
       setIfNotExistsWithTTL("dedup:42", "seen", 20000)  ->  true
       then   PTTL dedup:42  =  19000..20000`,
     'second one': `
-      given  SET dedup:42 seen PX 20000
+      given  SET dedup:42 seen PX 90000
       setIfNotExistsWithTTL("dedup:42", "again", 99)  ->  false
       then   GET dedup:42  =  "seen"`,
     'TTL of half a millisecond': `
@@ -140,9 +140,9 @@ export const examples: Record<string, Record<string, string>> = {
   tokenBucketRateLimit: {
     'a full bucket': `
       tokenBucketRateLimit("ann", { capacity: 6, refillPerSecond: 2 })  ->  { allowed: true, limit: 6, remaining: 5, retryAfterMs: 0, resetAfterMs: 400..500 }`,
-    'refilled for 1.5 s at 2/s': `
-      given  HSET tokenbucket:ann tokens 0 last_refill now-1500
-      tokenBucketRateLimit("ann", { capacity: 6, refillPerSecond: 2, cost: 3 })  ->  { allowed: true, remaining: 0 }`,
+    'refilled for 150 s at 0.02/s': `
+      given  HSET tokenbucket:ann tokens 0 last_refill now-150000
+      tokenBucketRateLimit("ann", { capacity: 6, refillPerSecond: 0.02, cost: 3 })  ->  { allowed: true, remaining: 0 }`,
     'not enough: how long': `
       given  HSET tokenbucket:ann tokens 1 last_refill now
       tokenBucketRateLimit("ann", { capacity: 6, refillPerSecond: 0.5, cost: 4 })  ->  { allowed: false, remaining: 1, retryAfterMs: 5500..6000 }`,
