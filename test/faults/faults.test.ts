@@ -1,13 +1,14 @@
 import {acquire} from '#internal/redis/scripts.generated.js';
 import {expect} from 'chai';
-import {Locker, LockLostError, NodeError, QuorumError} from 'holdfast';
-import {setTimeout as pass} from 'node:timers/promises';
+import {Locker, LockLostError, NodeError, QuorumError, type LockerOptions} from 'holdfast';
+import type {MemoryRedis} from 'holdfast/testing';
 
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import {inMs} from '../support/in-ms.js';
+import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
-import {at, keyOf, type Nodes} from '../support/nodes.js';
+import {at, keyOf, Nodes} from '../support/nodes.js';
 import {callsOf} from '../support/stats.js';
 import {troubledNodes} from '../support/troubled-nodes.js';
 
@@ -19,11 +20,14 @@ const failedIn = (error: unknown): number[] => {
   return error.nodeErrors.map(({node}) => node);
 };
 
+/** Returns 1 for each node that has the lock key of `a`, and 0 for the others. */
+const keysOn = (nodes: readonly MemoryRedis[]): Promise<unknown[]> =>
+  Promise.all(nodes.map((each) => each.send('EXISTS', [KEY])));
+
 // A test that waited for this timeout once would be seen to.
 const patient = {ttlMs: 60_000, nodeTimeoutMs: 8000};
-const quick = {ttlMs: 2000, nodeTimeoutMs: 200};
-// For tests of which nodes an error names. On a busy machine, a healthy node can need 200 ms too.
-const tolerant = {ttlMs: 10_000, nodeTimeoutMs: 800};
+// No key expires during a test, so one that is gone has been released.
+const quick = {ttlMs: 60_000, nodeTimeoutMs: 200};
 
 describe('a locker on three nodes', () => {
   let nodes: Nodes;
@@ -73,90 +77,22 @@ describe('a locker on three nodes', () => {
     });
   }
 
-  for (const [what, fail] of [
-    ['hang', (index: number) => nodes.server(index).pause()],
-    ['refuse connections', async (index: number) => disconnect(index)],
-  ] as const) {
-    it(`reports in time that two nodes ${what}, and leaves no key`, async () => {
-      await using one = new Locker(nodes.connectThroughProxies(), tolerant);
-      await one.using(newName('warm-up'), () => {});
-      const [name, timeoutMs] = [newName(), 2000];
-      await Promise.all([0, 2].map((index) => fail(index)));
-
-      let errors: readonly unknown[] = [];
-      const tookMs = await inMs(async () => {
-        errors = await Promise.all([
-          rejectionOf(one.tryAcquire(name)),
-          rejectionOf(one.acquire(newName(), {timeoutMs})),
-        ]);
-      });
-      await until(async () => (await nodes.redis(1).exists(keyOf(name))) === 0, 1000);
-      await reconnect();
-      await Promise.all(nodes.servers.map((server) => server.resume()));
-
-      for (const error of errors) expect(failedIn(error)).to.have.members([0, 2]);
-      expect(tookMs).to.be.below(timeoutMs + 500);
-      await until(async () => (await nodes.count(keyOf(name))) === 0, 3000);
-    });
-  }
-
-  it('acquires the lock as soon as there is a quorum again', async () => {
-    await nodes.server(0).pause();
-    await nodes.server(1).pause();
-    const acquiring = locker.acquire(newName(), {timeoutMs: 30_000});
-    const failure = rejectionOf(acquiring);
-    await pass(300);
-
-    await nodes.server(0).resume();
-    await nodes.server(1).resume();
-
-    expect(await failure).to.equal(undefined);
-    expect(await (await acquiring).release()).to.equal(true);
-  });
-
-  it('keeps a lock while one node hangs', async () => {
-    const lock = await locker.acquire(newName(), {ttlMs: 700});
-    await nodes.server(1).pause();
-
-    await pass(1500);
-
-    expect(lock.isHeld).to.equal(true);
-    expect(await lock.release()).to.equal(true);
-  });
-
-  it('keeps a lock while all nodes restart empty, one after the other', async () => {
+  it('writes a lock that it extends to each node that has restarted empty', async () => {
     const name = newName();
-    // On a busy machine this process can stall for a second, which would cost a shorter lock.
-    const lock = await locker.acquire(name, {ttlMs: 3000});
-    for (const index of [0, 1, 2]) {
-      await nodes.haveAll(keyOf(name), lock.token);
-      await nodes.server(index).restart();
-    }
+    await using one = new Locker(nodes.connect(), patient);
+    const lock = await one.acquire(name);
     await nodes.haveAll(keyOf(name), lock.token);
 
-    expect(lock.isHeld).to.equal(true);
+    for (const index of [0, 1, 2]) {
+      await nodes.server(index).restart();
+      await until(async () => {
+        await lock.extend();
+        return (await nodes.redis(index).get(keyOf(name))) === lock.token;
+      });
+    }
+
     expect(await lock.release()).to.equal(true);
     await until(async () => (await nodes.count(keyOf(name))) === 0);
-  });
-
-  it('reports the loss to a holder that is cut off from two nodes before anybody else can acquire the lock', async () => {
-    const name = newName();
-    const lock = await locker.acquire(name, {ttlMs: 800});
-    await using other = new Locker(nodes.connect(), quick);
-    const events: unknown[] = [];
-    lock.signal.addEventListener('abort', () => events.push(lock.signal.reason));
-
-    nodes.proxy(0).hold();
-    nodes.proxy(1).hold();
-    const next = await other.acquire(name);
-    events.push('acquired');
-
-    expect(events[0]).to.be.an.instanceOf(LockLostError);
-    expect(events[0]).to.have.property('cause').that.is.an.instanceOf(QuorumError);
-    expect(events[1]).to.equal('acquired');
-    expect(next.fence).to.be.above(lock.fence);
-    expect(await lock.release()).to.equal(false);
-    expect(await next.release()).to.equal(true);
   });
 
   it('leaves no rejection unhandled while all nodes are gone', async () => {
@@ -167,7 +103,7 @@ describe('a locker on three nodes', () => {
     const options = {ttlMs: 600, nodeTimeoutMs: 50, timeoutMs: 400};
     const [one, other] = [new Locker(clients, options), new Locker(clients, options)];
     const name = newName();
-    const lock = await one.acquire(name);
+    const lock = await one.acquire(name, {timeoutMs: 30_000});
     const {signal} = lock;
     const controller = new AbortController();
 
@@ -188,35 +124,15 @@ describe('a locker on three nodes', () => {
     expect(errors.every((error) => error !== undefined)).to.equal(true);
     expect(unhandled).to.deep.equal([]);
   });
-
-  it('releases what a node acquires long after the caller has got an error', async () => {
-    await using one = new Locker(nodes.connectThroughProxies(), tolerant);
-    await one.using(newName('warm-up'), () => {});
-    const name = newName();
-    // The request that is held up must not be refused for an unknown script.
-    await Promise.all(nodes.direct.map((redis) => redis.script('LOAD', acquire.text)));
-    const [before = 0] = await callsOf(nodes.redis(1), 'set');
-    for (const index of [1, 2]) nodes.proxy(index).hold('toServer');
-
-    const error = await rejectionOf(one.tryAcquire(name, {ttlMs: 60_000}));
-    nodes.heal();
-    await until(async () => (await callsOf(nodes.redis(1), 'set'))[0] !== before);
-
-    expect(failedIn(error)).to.have.members([1, 2]);
-    await until(async () => (await nodes.count(keyOf(name))) === 0, 3000);
-  });
 });
 
 describe('a locker on five nodes', () => {
-  let nodes: Nodes;
-  let locker: Locker;
-
-  troubledNodes(5, tolerant, (...ready) => {
-    [nodes, locker] = ready;
-  });
-
   it('works without two of them, and not without a third', async () => {
-    await using other = new Locker(nodes.connectThroughProxies(), tolerant);
+    await using nodes = await Nodes.start(5);
+    // Without proxies, which run in this process, a healthy node replies even while that stalls.
+    const options = {ttlMs: 60_000, nodeTimeoutMs: 800};
+    await using locker = new Locker(nodes.connect(), options);
+    await using other = new Locker(nodes.connect(), options);
     await locker.using(newName('warm-up'), () => {});
     await nodes.server(1).pause();
     await nodes.server(3).kill();
@@ -228,9 +144,13 @@ describe('a locker on five nodes', () => {
     const released = await lock.release();
     const next = await other.acquire(name);
     await next.release();
-    nodes.proxy(0).hold();
+    await nodes.server(0).pause();
     const error = await rejectionOf(other.tryAcquire(name));
-    await nodes.server(3).restart();
+    await Promise.all([
+      nodes.server(0).resume(),
+      nodes.server(1).resume(),
+      nodes.server(3).restart(),
+    ]);
 
     expect(busy).to.equal(undefined);
     expect(released).to.equal(true);
@@ -260,7 +180,7 @@ describe('a locker on one node', () => {
     await until(async () => (await callsOf(nodes.redis(0), 'set'))[0] !== before);
 
     expect(failedIn(error)).to.deep.equal([0]);
-    await until(async () => (await nodes.count(keyOf(name))) === 0, 3000);
+    await until(async () => (await nodes.count(keyOf(name))) === 0);
   });
 
   it('acquires nothing when the server is back, long after the caller has got an error', async () => {
@@ -277,41 +197,7 @@ describe('a locker on one node', () => {
 
     expect(failedIn(error)).to.deep.equal([0]);
     expect(String(error)).to.include('ECONNREFUSED');
-    await until(async () => (await nodes.count(keyOf(name))) === 0, 3000);
-  });
-
-  it('counts the timeout from the call, also when the first attempt takes half of it', async () => {
-    await using one = new Locker(nodes.connectThroughProxies(), {nodeTimeoutMs: 300});
-    await one.using(newName('warm-up'), () => {});
-    nodes.proxy(0).hold();
-
-    let error: unknown;
-    const tookMs = await inMs(async () => {
-      error = await rejectionOf(one.acquire(newName(), {timeoutMs: 600}));
-    });
-
-    expect(failedIn(error)).to.deep.equal([0]);
-    expect(tookMs).to.be.within(550, 900);
-  });
-
-  it('repeats a release until the server is back', async () => {
-    const name = newName();
-    const clients = nodes.connectThroughProxies({enableOfflineQueue: false});
-    await until(() => clients.every(({status}) => status === 'ready'));
-    await using one = new Locker(clients, {ttlMs: 1000, nodeTimeoutMs: 50});
-    const lock = await one.acquire(name, {keepAlive: false});
-    await lock.extend(60_000);
-    nodes.proxy(0).refuse();
-    nodes.proxy(0).cut();
-    await until(() => clients.every(({status}) => status !== 'ready'));
-
-    const released = await lock.release();
-    await pass(500);
-    const during = await nodes.count(keyOf(name));
-    await nodes.proxy(0).accept();
-
-    expect([released, during]).to.deep.equal([false, 1]);
-    await until(async () => (await nodes.count(keyOf(name))) === 0, 3000);
+    await until(async () => (await nodes.count(keyOf(name))) === 0);
   });
 
   it('releases a lock whose acquisition was not confirmed before the connection broke', async () => {
@@ -321,9 +207,10 @@ describe('a locker on one node', () => {
     for (const client of clients) client.on('close', () => (closed += 1));
     await using one = new Locker(clients, quick);
     await one.using(newName('warm-up'), () => {});
+    const [before = 0] = await callsOf(nodes.redis(0), 'set');
     nodes.proxy(0).drop('toClient');
     const trying = rejectionOf(one.tryAcquire(name, {ttlMs: 60_000}));
-    await until(async () => (await nodes.count(keyOf(name))) === 1);
+    await until(async () => (await callsOf(nodes.redis(0), 'set'))[0] !== before);
 
     nodes.proxy(0).refuse();
     nodes.proxy(0).cut();
@@ -360,39 +247,185 @@ describe('a locker on one node', () => {
       monotonic: () => performance.now() + aheadMs,
       wall: () => Date.now() + aheadMs,
     };
-    await using one = new Locker(nodes.connect(), {...quick, clocks});
+    await using one = new Locker(nodes.connect(), {...quick, ttlMs: 10_000, clocks});
 
     const trying = rejectionOf(one.tryAcquire(name));
     // The deadline of the call is over too, so that no second attempt follows.
     aheadMs = 20_000;
 
     expect(await trying).to.be.an.instanceOf(QuorumError);
-    await until(async () => (await nodes.count(keyOf(name))) === 0, 1000);
-  });
-
-  it('counts the validity from before the request was sent, not from the reply', async () => {
-    await using one = new Locker(nodes.connectThroughProxies(), {ttlMs: 4000, nodeTimeoutMs: 1200});
-    await one.using(newName('warm-up'), () => {});
-    nodes.proxy(0).delay(300, 'toClient');
-
-    const lock = await one.acquire(newName(), {keepAlive: false});
-    const {remainingMs} = lock;
-    nodes.heal();
-
-    // 4000 less 42 for drift, 200 for the margin and 300 for the reply.
-    expect(remainingMs).to.be.within(1, 4000 - 42 - 200 - 295);
+    await until(async () => (await nodes.count(keyOf(name))) === 0, 5000);
   });
 
   it('loses a lock when the server restarts empty, and keeps it when the server restarts with its data', async () => {
     const lost = await locker.acquire(newName(), {ttlMs: 900});
     await nodes.server(0).restart();
     await until(() => lost.signal.aborted);
-    const kept = await locker.acquire(newName(), {ttlMs: 5000});
+    const kept = await locker.acquire(newName());
 
     await nodes.server(0).restart({keepData: true});
-    await until(async () => (await rejectionOf(kept.extend())) === undefined, 4000);
+    await until(async () => (await rejectionOf(kept.extend())) === undefined);
 
     expect(await lost.release()).to.equal(false);
     expect(await kept.release()).to.equal(true);
+  });
+});
+
+describe('a locker in virtual time', () => {
+  const memory = new MemoryNodes();
+  const node = (index: number): MemoryRedis => at(memory.all, index);
+
+  /** Starts a process whose nodes know the scripts already. */
+  async function start(options: LockerOptions, nodes = memory.all): Promise<Process> {
+    const one = memory.start(options, nodes);
+    await one.run((locker) => locker.using('warm-up', () => {}));
+    return one;
+  }
+
+  describe('on three nodes', () => {
+    for (const [what, fail] of [
+      ['hang', (_: Process, index: number) => node(index).pause()],
+      ['refuse connections', (one: Process, index: number) => one.cut(index)],
+    ] as const) {
+      it(`reports in time that two nodes ${what}, and leaves no key`, async () => {
+        const one = await start(quick);
+        const timeoutMs = 2000;
+        for (const index of [0, 2]) fail(one, index);
+
+        let errors: readonly unknown[] = [];
+        const tookMs = await inMs(async () => {
+          errors = await one.run((locker) =>
+            Promise.all(
+              [locker.tryAcquire('a'), locker.acquire('b', {timeoutMs})].map(rejectionOf),
+            ),
+          );
+        });
+        await memory.clock.advance(10);
+        const onHealthyNode = await keysOn([node(1)]);
+        for (const link of one.links) link.mend();
+        for (const each of memory.all) each.resume();
+        await memory.clock.advance(3000);
+
+        for (const error of errors) expect(failedIn(error)).to.have.members([0, 2]);
+        expect(tookMs).to.be.below(timeoutMs + 500);
+        expect(onHealthyNode).to.deep.equal([0]);
+        expect(await keysOn(memory.all)).to.deep.equal([0, 0, 0]);
+      });
+    }
+
+    it('acquires the lock as soon as there is a quorum again', async () => {
+      const one = await start(quick);
+      for (const index of [0, 1]) node(index).pause();
+      const acquiring = one.machine.run(() => one.locker.acquire('a', {timeoutMs: 30_000}));
+      await memory.clock.advance(300);
+
+      for (const index of [0, 1]) node(index).resume();
+      const lock = await memory.clock.until(acquiring, 100);
+
+      expect(await one.run(() => lock.release())).to.equal(true);
+    });
+
+    it('keeps a lock while one node hangs', async () => {
+      const one = await start({...quick, ttlMs: 700});
+      const lock = await one.acquire();
+
+      node(1).pause();
+      await memory.clock.advance(1500);
+
+      expect(lock.isHeld).to.equal(true);
+      expect(await one.run(() => lock.release())).to.equal(true);
+    });
+
+    it('keeps a lock while all nodes restart empty, one after the other', async () => {
+      const one = await start({ttlMs: 3000});
+      const lock = await one.acquire();
+
+      for (const each of memory.all) {
+        each.kill();
+        each.restart();
+        await memory.clock.advance(1500);
+        expect(await each.send('GET', [KEY])).to.equal(lock.token);
+      }
+
+      expect(lock.isHeld).to.equal(true);
+      expect(await one.run(() => lock.release())).to.equal(true);
+      await memory.clock.advance(10);
+      expect(await keysOn(memory.all)).to.deep.equal([0, 0, 0]);
+    });
+
+    it('reports the loss to a holder that is cut off from two nodes before anybody else can acquire the lock', async () => {
+      const [one, other] = [await start({...quick, ttlMs: 800}), await start(quick)];
+      const lock = await one.acquire();
+      const events: unknown[] = [];
+      lock.signal.addEventListener('abort', () => events.push(lock.signal.reason));
+
+      one.slow([0, 1], {lossRate: 1});
+      const next = await other.acquire();
+      events.push('acquired');
+
+      expect(events[0]).to.be.an.instanceOf(LockLostError);
+      expect(events[0]).to.have.property('cause').that.is.an.instanceOf(QuorumError);
+      expect(events[1]).to.equal('acquired');
+      expect(next.fence).to.be.above(lock.fence);
+      expect(await one.run(() => lock.release())).to.equal(false);
+      expect(await other.run(() => next.release())).to.equal(true);
+    });
+
+    it('releases what a node acquires long after the caller has got an error', async () => {
+      const one = await start(quick);
+      one.slow([1, 2], {delayMs: 20_000});
+      const arrivesAt = memory.clock.monotonic() + 20_000;
+
+      const error = await one.run((locker) => rejectionOf(locker.tryAcquire('a')));
+      await memory.clock.advance(arrivesAt + 1 - memory.clock.monotonic());
+      const onArrival = await keysOn(memory.all);
+      one.slow([1, 2], {delayMs: 1});
+      await memory.clock.advance(15_000);
+
+      expect(failedIn(error)).to.have.members([1, 2]);
+      expect(onArrival).to.deep.equal([0, 1, 1]);
+      expect(await keysOn(memory.all)).to.deep.equal([0, 0, 0]);
+    });
+  });
+
+  describe('on one node', () => {
+    it('counts the timeout from the call, also when the first attempt takes half of it', async () => {
+      const one = await start({ttlMs: 10_000, nodeTimeoutMs: 300}, [node(0)]);
+      node(0).pause();
+
+      let error: unknown;
+      const tookMs = await inMs(async () => {
+        error = await one.run((locker) => rejectionOf(locker.acquire('a', {timeoutMs: 600})));
+      });
+
+      expect(failedIn(error)).to.deep.equal([0]);
+      expect(tookMs).to.be.closeTo(600, 10);
+    });
+
+    it('repeats a release until the server is back', async () => {
+      const one = await start({ttlMs: 1000, nodeTimeoutMs: 50, keepAlive: false}, [node(0)]);
+      const lock = await one.acquire();
+      await one.run(() => lock.extend(60_000));
+      one.cut(0);
+
+      const released = await one.run(() => lock.release());
+      await memory.clock.advance(500);
+      const during = await keysOn([node(0)]);
+      at(one.links, 0).mend();
+      await memory.clock.advance(3000);
+
+      expect([released, during]).to.deep.equal([false, [1]]);
+      expect(await keysOn([node(0)])).to.deep.equal([0]);
+    });
+
+    it('counts the validity from before the request was sent, not from the reply', async () => {
+      const one = await start({ttlMs: 4000, nodeTimeoutMs: 1200}, [node(0)]);
+      at(one.links, 0).replies = {delayMs: 300};
+
+      const {remainingMs} = await one.acquire();
+
+      // 4000 less 42 for drift, 200 for the margin and 301 for the request and its reply.
+      expect(remainingMs).to.be.closeTo(4000 - 42 - 200 - 301, 1);
+    });
   });
 });

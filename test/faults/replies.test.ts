@@ -1,11 +1,12 @@
 import {expect} from 'chai';
 import {Locker, LockTimeoutError, QuorumError, type RedisClient} from 'holdfast';
 import type {Redis} from 'ioredis';
-import {setTimeout as pass} from 'node:timers/promises';
 
 import {Deferred} from '../support/deferred.js';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
+import {inMs} from '../support/in-ms.js';
+import {KEY, MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {at, keyOf, Nodes, queueKeyOf} from '../support/nodes.js';
 import {nextWarning} from '../support/warning.js';
@@ -21,7 +22,7 @@ describe('a locker', () => {
 
   before(async () => {
     nodes = await Nodes.start(3);
-    locker = new Locker(nodes.connect(), {ttlMs: 2000, nodeTimeoutMs: 300});
+    locker = new Locker(nodes.connect(), {ttlMs: 60_000, nodeTimeoutMs: 8000});
   });
 
   after(async () => {
@@ -31,6 +32,10 @@ describe('a locker', () => {
 
   const onAll = (act: (redis: Redis) => Promise<unknown>): Promise<unknown> =>
     Promise.all(nodes.direct.map((redis) => act(redis)));
+
+  /** Acquires a lock as another library would. */
+  const setTheirs = (name: string): Promise<unknown> =>
+    onAll((redis) => redis.set(keyOf(name), 'theirs', 'PX', 60_000, 'NX'));
 
   it('rejects at once when the key has another type, and leaves that alone', async () => {
     const name = newName();
@@ -55,7 +60,9 @@ describe('a locker', () => {
       const released = await Promise.all(locks.map((lock) => lock.release()));
       const held = await Promise.all(names.map((name) => one.acquire(name)));
       const waiting = names.map((name) => rejectionOf(other.using(name, () => {})));
-      await pass(50);
+      for (const name of names.toSpliced(2, 1)) {
+        await until(async () => (await nodes.redis(0).exists(queueKeyOf(name))) === 1);
+      }
       await Promise.all(held.map((lock) => lock.release()));
       const errors = await Promise.all(waiting);
       await Promise.all([one.close(), other.close()]);
@@ -65,42 +72,18 @@ describe('a locker', () => {
     });
   }
 
-  it('waits for a key without a TTL until that is deleted', async () => {
-    const name = newName();
-    await onAll((redis) => redis.set(keyOf(name), 'theirs'));
-
-    const attempt = await locker.tryAcquire(name);
-    const error = await rejectionOf(locker.acquire(name, {timeoutMs: 200}));
-    const waiting = locker.acquire(name);
-    await pass(50);
-    const values = await nodes.get(keyOf(name));
-    await onAll((redis) => redis.del(keyOf(name)));
-
-    expect(attempt).to.equal(undefined);
-    expect(error).to.be.an.instanceOf(LockTimeoutError);
-    expect(String(error)).to.include('without a TTL');
-    expect(values).to.deep.equal(['theirs', 'theirs', 'theirs']);
-    expect(await (await waiting).release()).to.equal(true);
-  });
-
   it('and other libraries respect the locks of each other', async () => {
     const [theirs, ours] = [newName(), newName()];
-    await onAll((redis) => redis.set(keyOf(theirs), 'theirs', 'PX', 400, 'NX'));
-    const start = performance.now();
+    await setTheirs(theirs);
     const attempt = await locker.tryAcquire(theirs);
-    const next = await locker.acquire(theirs);
-    const waitedMs = performance.now() - start;
     const lock = await locker.acquire(ours);
     await nodes.haveAll(keyOf(ours), lock.token);
 
-    const replies = await Promise.all(
-      nodes.direct.map((redis) => redis.set(keyOf(ours), 'theirs', 'PX', 1000, 'NX')),
-    );
+    const replies = await setTheirs(ours);
 
     expect(attempt).to.equal(undefined);
-    expect(waitedMs).to.be.within(250, 2000);
     expect(replies).to.deep.equal([null, null, null]);
-    expect([await next.release(), await lock.release()]).to.deep.equal([true, true]);
+    expect(await lock.release()).to.equal(true);
   });
 
   it('puts its key prefix before the name', async () => {
@@ -134,18 +117,18 @@ describe('a locker', () => {
 
   it('still extends and releases its locks when the servers are out of memory', async () => {
     const name = newName();
-    const lock = await locker.acquire(name, {ttlMs: 5000});
+    const lock = await locker.acquire(name, {ttlMs: 30_000});
     await nodes.haveAll(keyOf(name), lock.token);
     await onAll((redis) => redis.config('SET', 'maxmemory', '1'));
 
     const error = await rejectionOf(locker.tryAcquire(newName()));
-    await lock.extend(20_000);
+    await lock.extend(120_000);
     const {remainingMs} = lock;
     const isReleased = await lock.release();
     await onAll((redis) => redis.config('SET', 'maxmemory', '0'));
 
     expect(new Set(codesOf(error))).to.deep.equal(new Set(['OOM']));
-    expect(remainingMs).to.be.above(10_000);
+    expect(remainingMs).to.be.above(60_000);
     expect(isReleased).to.equal(true);
     await until(async () => (await nodes.count(keyOf(name))) === 0);
   });
@@ -192,7 +175,7 @@ describe('a locker', () => {
       expect(error).to.be.an.instanceOf(RangeError);
       expect(String(error)).to.include('`nodes`');
     }
-    await until(async () => (await nodes.count(keyOf(name))) === 0, 2000);
+    await until(async () => (await nodes.count(keyOf(name))) === 0);
   });
 
   it('warns when a node turns out to be the same server as another after the lock was granted', async () => {
@@ -200,12 +183,47 @@ describe('a locker', () => {
     const late: RedisClient = {
       send: (command, args) => granted.promise.then(() => nodes.redis(0).call(command, args)),
     };
-    await using own = new Locker([nodes.redis(0), nodes.redis(1), late], {nodeTimeoutMs: 2000});
+    await using own = new Locker([nodes.redis(0), nodes.redis(1), late], {
+      ttlMs: 60_000,
+      nodeTimeoutMs: 8000,
+    });
     await own.acquire(newName());
 
     const warning = nextWarning();
     granted.resolve();
 
     expect(String(await warning)).to.include('Nodes 0 and 2 are the same server');
+  });
+});
+
+describe('a locker that finds the key of another library', () => {
+  const memory = new MemoryNodes();
+
+  it('waits for a key without a TTL until that is deleted', async () => {
+    const {locker} = memory.start({ttlMs: 2000});
+    const {clock} = memory;
+    await memory.send('SET', KEY, 'theirs');
+
+    const attempt = await clock.until(locker.tryAcquire('a'));
+    const error = await clock.until(rejectionOf(locker.acquire('a', {timeoutMs: 200})));
+    const waiting = locker.acquire('a');
+    await clock.advance(5000);
+    const values = await memory.send('GET', KEY);
+    await memory.send('DEL', KEY);
+    const lock = await clock.until(waiting);
+
+    expect(attempt).to.equal(undefined);
+    expect(error).to.be.an.instanceOf(LockTimeoutError);
+    expect(String(error)).to.include('without a TTL');
+    expect(values).to.deep.equal(['theirs', 'theirs', 'theirs']);
+    expect(await clock.until(lock.release())).to.equal(true);
+  });
+
+  it('waits for a key with a TTL until that expires', async () => {
+    await memory.send('SET', KEY, 'theirs', 'PX', '400');
+
+    const waitedMs = await inMs(() => memory.start({ttlMs: 2000}).acquire());
+
+    expect(waitedMs).to.be.within(400, 500);
   });
 });

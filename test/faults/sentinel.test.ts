@@ -3,7 +3,7 @@ import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 import {createSentinel} from 'redis';
 
-import {block} from '../support/block.js';
+import {blockUntilRenewed} from '../support/block-until-renewed.js';
 import {PendingTimers} from '../support/pending-timers.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startSentinel, type SentinelGroup} from '../support/servers/start-sentinel.js';
@@ -26,7 +26,7 @@ describe('a locker on a master that sentinels watch', () => {
       retryStrategy: () => 50,
     });
     redis.on('error', () => {});
-    locker = new Locker(redis, {ttlMs: 1000});
+    locker = new Locker(redis);
   });
 
   after(async () => {
@@ -36,12 +36,9 @@ describe('a locker on a master that sentinels watch', () => {
   });
 
   it('extends locks from a worker thread, which connects through the sentinels too', async () => {
-    const lock = await locker.acquire(newName(), {keepAlive: 'worker'});
+    const lock = await locker.acquire(newName(), {keepAlive: 'worker', ttlMs: 3000});
 
-    block(1500);
-    const {isHeld} = lock;
-
-    expect(isHeld).to.equal(true);
+    expect(blockUntilRenewed(lock)).to.equal(true);
     expect(await lock.release()).to.equal(true);
   });
 
@@ -84,7 +81,8 @@ describe('a locker on a master that sentinels watch', () => {
 
   it('acquires locks at the new master after a failover, with larger fencing tokens', async () => {
     const name = newName();
-    const held = await locker.acquire(name);
+    // Its release may be lost with the old master, and the test then waits for the end of this TTL.
+    const held = await locker.acquire(name, {ttlMs: 1000});
 
     await group.master.kill();
     const next = await locker.acquire(newName(), {timeoutMs: 20_000});
