@@ -5,6 +5,9 @@ import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {newName} from '../support/names.js';
 import {Nodes} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
+import {FULL} from '../trouble/support/refusals.js';
+import {VirtualServer} from '../trouble/support/virtual-server.js';
+import {inVirtualTime, virtualLocker} from './support/virtual-time.js';
 
 const permitOf = (owner: Locker): Semaphore => owner.semaphore('permit', {permits: 1});
 
@@ -50,24 +53,18 @@ describe('a Redis that has reached `maxmemory`', () => {
     expect(released).to.deep.equal(locks.map(() => true));
   });
 
-  it('says that a lock of any kind is busy, also to callers that would go on without Redis', async () => {
-    await using other = new Locker(nodes.connect(), {timeoutMs: 300});
+  it('says that a lock of any kind is busy', async () => {
+    await using other = new Locker(nodes.connect());
     await Promise.all([locker.acquire('held'), permitOf(locker).acquire()]);
     await fill();
-    const options = {ifUnavailable: () => 'unlocked'};
-    expect(await other.using('free', {...options, timeoutMs: 5000}, () => {})).to.equal('unlocked');
 
-    const ofSection = await other.using('held', {...options, ifBusy: () => 'busy'}, () => {});
-    const waits = [
-      other.acquire('held'),
-      other.acquire('held', {mode: 'shared'}),
-      permitOf(other).acquire(),
-    ];
+    const attempts = await Promise.all([
+      other.tryAcquire('held'),
+      other.tryAcquire('held', {mode: 'shared'}),
+      permitOf(other).tryAcquire(),
+    ]);
 
-    expect(ofSection).to.equal('busy');
-    for (const error of await Promise.all(waits.map(rejectionOf))) {
-      expect(error).to.be.instanceOf(LockTimeoutError);
-    }
+    expect(attempts).to.deep.equal([undefined, undefined, undefined]);
   });
 
   it('hands a lock on', async () => {
@@ -85,4 +82,33 @@ describe('a Redis that has reached `maxmemory`', () => {
 
     expect(await lock.release()).to.equal(true);
   });
+});
+
+describe('a Redis that has been full for so long that it counts as down', () => {
+  inVirtualTime(
+    'says that a lock of any kind is busy, also to callers that would go on without Redis',
+    async (clock) => {
+      const server = new VirtualServer(clock);
+      const locker = virtualLocker(clock, [server], {ttlMs: 60_000});
+      const other = virtualLocker(clock, [server], {timeoutMs: 300});
+      await Promise.all([locker.acquire('held'), permitOf(locker).acquire()]);
+      server.refusal = FULL;
+      const options = {ifUnavailable: () => 'unlocked'};
+      expect(await other.using('free', {...options, timeoutMs: 5000}, () => {})).to.equal(
+        'unlocked',
+      );
+
+      const ofSection = await other.using('held', {...options, ifBusy: () => 'busy'}, () => {});
+      const waits = [
+        other.acquire('held'),
+        other.acquire('held', {mode: 'shared'}),
+        permitOf(other).acquire(),
+      ];
+
+      expect(ofSection).to.equal('busy');
+      for (const error of await Promise.all(waits.map(rejectionOf))) {
+        expect(error).to.be.instanceOf(LockTimeoutError);
+      }
+    },
+  );
 });

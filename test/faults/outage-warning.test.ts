@@ -1,15 +1,18 @@
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
+import {Machine} from 'holdfast/testing';
 import {Redis} from 'ioredis';
 import {inspect} from 'node:util';
 
-import {block} from '../support/block.js';
-import {freePort} from '../support/servers/free-port.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
+import {Warnings} from '../support/warning.js';
+import {REPLICA} from '../trouble/support/refusals.js';
+import {VirtualServer} from '../trouble/support/virtual-server.js';
+import {inVirtualTime, virtualClients, virtualLocker} from './support/virtual-time.js';
 
 describe('a locker whose Redis is not there', () => {
   let server: RedisServer;
@@ -34,27 +37,6 @@ describe('a locker whose Redis is not there', () => {
     process.off('warning', remember);
     redis.disconnect();
     await server.stop();
-  });
-
-  it('warns also if its only caller wants several names, and waits for the probe', async () => {
-    await server.kill();
-    await using locker = new Locker(redis);
-
-    await rejectionOf(locker.acquire(['a', 'b'], {timeoutMs: 3000}));
-
-    await until(() => messages.length === 1);
-  });
-
-  it('warns also if its only caller has left, and the event loop is blocked after that', async () => {
-    await using locker = new Locker(redis);
-    const limit = locker.rateLimit('r', {limit: 5, windowMs: 1000});
-    await limit.tryStart();
-    await redis.replicaof(server.host, await freePort());
-
-    await rejectionOf(limit.tryStart({timeoutMs: 200}));
-    block(800);
-
-    await until(() => messages.length === 1);
   });
 
   it('warns once for all callers of an outage, with the address, the cause and what happens', async () => {
@@ -82,8 +64,10 @@ describe('a locker whose Redis is not there', () => {
     group.on('error', () => {});
     await using locker = new Locker(group);
 
-    const attempt = rejectionOf(locker.acquire('a', {timeoutMs: 3000}));
+    const caller = new AbortController();
+    const attempt = rejectionOf(locker.acquire('a', {signal: caller.signal}));
     await until(() => messages.length > 0);
+    caller.abort();
     group.disconnect();
     await attempt;
 
@@ -117,13 +101,50 @@ describe('a locker whose Redis is not there', () => {
   it('prints an error that fits on a screen', async () => {
     await server.kill();
     await using locker = new Locker(redis);
-    const fail = (): Promise<unknown> => rejectionOf(locker.acquire('a', {timeoutMs: 100}));
-    // On a busy machine, a call can time out before the client has tried to connect again.
-    await until(async () => String(await fail()).includes('ECONNREFUSED'));
+    let error: unknown;
 
-    const error = await fail();
+    // On a busy machine, a call can time out before the client has tried to connect again.
+    await until(async () => {
+      error = await rejectionOf(locker.acquire('a', {timeoutMs: 100}));
+      return String(error).includes('ECONNREFUSED');
+    });
 
     expect(inspect(error)).to.include('ECONNREFUSED');
     expect(inspect(error, {customInspect: false}).split('\n')).to.have.length.below(15);
   });
+});
+
+describe('a locker with only one caller warns of an outage', () => {
+  inVirtualTime('if that caller wants several names, and waits for the probe', async (clock) => {
+    using warnings = new Warnings('HOLDFAST_OUTAGE');
+    const server = new VirtualServer(clock);
+    server.stop();
+    // Like a real client, this one does not know whether it talks to a proxy.
+    const clients = virtualClients(clock, [server]).map((client) =>
+      Object.assign(client, {isOneServer: false}),
+    );
+
+    await rejectionOf(new Locker(clients).acquire(['a', 'b'], {timeoutMs: 3000}));
+
+    expect(warnings.messages).to.have.lengthOf(1);
+  });
+
+  inVirtualTime(
+    'if that caller has left, and the event loop is blocked after that',
+    async (clock) => {
+      using warnings = new Warnings('HOLDFAST_OUTAGE');
+      const [server, machine] = [new VirtualServer(clock), new Machine(clock)];
+      const limit = virtualLocker(clock, [server]).rateLimit('r', {limit: 5, windowMs: 1000});
+      await machine.run(() => limit.tryStart());
+      server.refusal = REPLICA;
+
+      await machine.run(() => rejectionOf(limit.tryStart({timeoutMs: 200})));
+      machine.freeze();
+      await clock.sleep(800);
+      machine.thaw();
+      await clock.sleep(5000);
+
+      expect(warnings.messages).to.have.lengthOf(1);
+    },
+  );
 });
