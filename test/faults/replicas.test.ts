@@ -4,6 +4,7 @@ import {Locker, LockLostError, QuorumError} from 'holdfast';
 import {LeaderElection} from 'holdfast/election';
 import {MemoryRedis} from 'holdfast/testing';
 import {Redis} from 'ioredis';
+import {once} from 'node:events';
 import {createClientPool} from 'redis';
 
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
@@ -15,9 +16,12 @@ import {
 } from '../support/servers/start-replicated.js';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
+import {inMs} from '../support/in-ms.js';
 import {newName} from '../support/names.js';
 import {at, keyOf, queueKeyOf} from '../support/nodes.js';
 import {callsOf} from '../support/stats.js';
+import {VirtualMaster} from './support/virtual-master.js';
+import {inVirtualTime, virtualLocker} from './support/virtual-time.js';
 
 /** How many clients are connected to a server. */
 async function connectionsTo(redis: Redis): Promise<number> {
@@ -29,6 +33,8 @@ describe('a locker with `replicas: 1`', () => {
   let group: ReplicatedServer;
   let redis: Redis;
   let locker: Locker;
+  /** Gives the replica half a minute to confirm. The link to the replica runs in this process. */
+  let patient: Locker;
 
   before(ownServersOnly);
 
@@ -36,11 +42,12 @@ describe('a locker with `replicas: 1`', () => {
     group = await startReplicated();
     redis = new Redis(group.master.url);
     locker = new Locker(redis, {replicas: 1});
-    await locker.using(newName('warm-up'), () => {});
+    patient = new Locker(redis, {replicas: 1, ttlMs: 600_000, nodeTimeoutMs: 60_000});
+    for (const each of [locker, patient]) await each.using(newName('warm-up'), () => {});
   });
 
   after(async () => {
-    await locker?.close();
+    await Promise.all([locker?.close(), patient?.close()]);
     redis?.disconnect();
     await group?.stop();
   });
@@ -57,6 +64,9 @@ describe('a locker with `replicas: 1`', () => {
     }
   }
 
+  const isWaitingForReplica = async (): Promise<boolean> =>
+    /^blocked_clients:[1-9]/m.test(await redis.info('clients'));
+
   it('acquires no lock that the replica has not confirmed, and leaves nothing behind', async () => {
     const name = newName();
 
@@ -70,50 +80,33 @@ describe('a locker with `replicas: 1`', () => {
     expect((error as QuorumError).message).to.equal(
       `Could not acquire the lock on "${name}": 1 of 1 Redis nodes failed (node 0: 0 of 1 replicas confirmed in 250 ms). Check with \`INFO replication\` that enough replicas are connected`,
     );
-    expect(await (await locker.tryAcquire(name))?.release()).to.equal(true);
+    expect(await (await patient.tryAcquire(name))?.release()).to.equal(true);
   });
 
   it('still says that somebody else holds a lock while the replica is stopped', async () => {
     const name = newName();
-    await using _ = await locker.acquire(name);
+    await using _ = await patient.acquire(name);
 
-    expect(await withoutReplica(() => locker.tryAcquire(name))).to.equal(undefined);
-  });
-
-  it('calls no lock busy once the replica is known to be missing, also beside a free lock', async () => {
-    const [taken, free] = [newName(), newName()];
-    // Such a key can be another caller's attempt, which no replica will confirm.
-    await redis.set(keyOf(taken), 'a rival', 'PX', 60_000);
-    const tryBoth = (): Promise<unknown[]> =>
-      Promise.all([taken, free].map((name) => locker.tryAcquire(name).catch((error) => error)));
-
-    const outcomes = await withoutReplica(async () => {
-      // The locker learns that the replica is missing, and that it may send both in one script.
-      await tryBoth();
-      await tryBoth();
-      return tryBoth();
-    });
-
-    for (const outcome of outcomes) expect(outcome).to.be.an.instanceOf(QuorumError);
+    expect(await withoutReplica(() => patient.tryAcquire(name))).to.equal(undefined);
   });
 
   it('does not make the commands of the application wait for the replica', async () => {
-    const order: string[] = [];
-
-    await withoutReplica(async () => {
-      const trying = rejectionOf(locker.tryAcquire(newName())).then(() => order.push('lock'));
-      await until(async () => (await callsOf(redis, 'evalsha'))[0] !== 0);
-      await redis.set('written', 'yes').then(() => order.push('command'));
-      await trying;
+    const {trying} = await withoutReplica(async () => {
+      const attempt = patient.tryAcquire(newName());
+      // This asks on the connection of the application, so it is never true if `WAIT` blocks that.
+      await until(isWaitingForReplica);
+      await redis.set('written', 'yes');
+      expect(await isWaitingForReplica()).to.equal(true);
+      return {trying: attempt};
     });
 
-    expect(order).to.deep.equal(['command', 'lock']);
+    expect(await (await trying)?.release()).to.equal(true);
   });
 
   it('sends one `WAIT` for all locks that are acquired together, and none for a release', async () => {
     const [before = 0] = await callsOf(redis, 'wait');
 
-    const locks = await Promise.all(Array.from({length: 20}, () => locker.acquire(newName())));
+    const locks = await Promise.all(Array.from({length: 20}, () => patient.acquire(newName())));
     await Promise.all(locks.map((lock) => lock.release()));
 
     expect(await callsOf(redis, 'wait')).to.deep.equal([before + 1]);
@@ -128,8 +121,9 @@ describe('a locker with `replicas: 1`', () => {
     await own.using(newName('warm-up'), () => {});
 
     const error = await withoutReplica(async () => {
+      const [before] = await callsOf(redis, 'set');
       const trying = rejectionOf(own.tryAcquire(name));
-      await until(async () => (await redis.exists(keyOf(name))) === 1);
+      await until(async () => (await callsOf(redis, 'set'))[0] !== before);
       proxy.cut();
       return trying;
     });
@@ -156,7 +150,7 @@ describe('a locker with `replicas: 1`', () => {
     const replica = new Redis(at(group.replicas, 0).url);
     at(group.links, 0).delay(50);
 
-    const result = await locker.once(name, () => 'done');
+    const result = await patient.once(name, () => 'done');
     const stored = await replica.get(`{${keyOf(name)}}:result`);
     at(group.links, 0).delay(0);
     replica.disconnect();
@@ -231,54 +225,89 @@ describe('a locker with `replicas: 1`', () => {
     expect(await next.release()).to.equal(true);
   });
 
-  it('ends the term of a leader when the replica stops confirming it', async () => {
-    await using own = new Locker(redis, {replicas: 1, ttlMs: 600});
+  it('loses a lock that a worker thread extends when the replica stops confirming it, before anybody else can have it', async () => {
+    // A thread cannot run in virtual time. With a shorter TTL, a stall could cause the loss.
+    await using own = new Locker(redis, {replicas: 1, ttlMs: 3000});
+    const lock = await own.acquire(newName(), {keepAlive: 'worker'});
+
+    await withoutReplica(() => until(() => lock.signal.aborted));
+
+    expect(lock.signal.reason).to.be.instanceOf(LockLostError);
+    // The thread tells only that it has not extended the lock.
+    expect(lock.signal.reason.message).to.include('it could not be extended in time');
+  });
+});
+
+describe('a locker with `replicas: 1`, in virtual time', () => {
+  inVirtualTime(
+    'calls no lock busy once the replica is known to be missing, also beside a free lock',
+    async (clock) => {
+      const master = new VirtualMaster(clock);
+      const locker = virtualLocker(clock, [master], {replicas: 1});
+      await locker.using('warm-up', () => {});
+      // Such a key can be another caller's attempt, which no replica will confirm.
+      await master.memory.send('SET', [keyOf('taken'), 'a rival', 'PX', '60000']);
+      const tryBoth = (): Promise<unknown[]> =>
+        Promise.all(['taken', 'free'].map((name) => rejectionOf(locker.tryAcquire(name))));
+
+      master.isReplicaStopped = true;
+      // The locker learns that the replica is missing, and that it may send both in one script.
+      await tryBoth();
+      await tryBoth();
+
+      for (const error of await tryBoth()) expect(error).to.be.an.instanceOf(QuorumError);
+    },
+  );
+
+  inVirtualTime('ends the term of a leader when the replica stops confirming it', async (clock) => {
+    const master = new VirtualMaster(clock);
+    const locker = virtualLocker(clock, [master], {replicas: 1, ttlMs: 600});
     const campaign = new AbortController();
-    const election = new LeaderElection(own, newName(), {ttlMs: 600});
     let term: AbortSignal | undefined;
-    const running = election.run(
+    const running = new LeaderElection(locker, 'a', {ttlMs: 600}).run(
       async ({signal}) => {
-        term = signal;
-        await until(() => signal.aborted);
+        term ??= signal;
+        await once(signal, 'abort');
       },
       {signal: campaign.signal},
     );
-    await until(() => term !== undefined);
+    await clock.sleep(2000);
+    expect(term?.aborted).to.equal(false);
 
-    await withoutReplica(() => until(() => term?.aborted === true));
-    campaign.abort();
-    await running.catch(() => {});
+    master.isReplicaStopped = true;
+    await clock.sleep(600);
 
     expect(term?.aborted).to.equal(true);
+    campaign.abort();
+    await running.catch(() => {});
   });
 
   const kinds: Readonly<Record<string, (own: Locker) => Promise<{readonly signal: AbortSignal}>>> =
     {
-      'an exclusive lock': (own) => own.acquire(newName()),
-      'a shared lock': (own) => own.acquire(newName(), {mode: 'shared'}),
-      'a permit': (own) => own.semaphore(newName(), {permits: 2}).acquire(),
-      'a lock on several names': (own) => own.acquire([newName(), newName()]),
-      'a lock that was adopted': async (own) =>
-        own.adopt(await (await own.acquire(newName())).detach()),
-      'a lock that a worker thread extends': (own) => own.acquire(newName(), {keepAlive: 'worker'}),
+      'an exclusive lock': (own) => own.acquire('a'),
+      'a shared lock': (own) => own.acquire('a', {mode: 'shared'}),
+      'a permit': (own) => own.semaphore('a', {permits: 2}).acquire(),
+      'a lock on several names': (own) => own.acquire(['a', 'b']),
+      'a lock that was adopted': async (own) => own.adopt(await (await own.acquire('a')).detach()),
     };
 
   for (const [kind, lockOf] of Object.entries(kinds)) {
-    it(`loses ${kind} when the replica stops confirming it, before anybody else can have it`, async () => {
-      // With a short TTL, a stall of a busy process would become the reason for the loss.
-      await using own = new Locker(redis, {replicas: 1, ttlMs: 3000});
-      const lock = await lockOf(own);
+    inVirtualTime(
+      `loses ${kind} when the replica stops confirming it, before anybody else can have it`,
+      async (clock) => {
+        const [master, ttlMs] = [new VirtualMaster(clock), 3000];
+        const {signal} = await lockOf(virtualLocker(clock, [master], {replicas: 1, ttlMs}));
 
-      await withoutReplica(() => until(() => lock.signal.aborted));
+        master.isReplicaStopped = true;
+        const tookMs = await inMs(() => once(signal, 'abort'));
 
-      expect(lock.signal.reason).to.be.instanceOf(LockLostError);
-      expect(lock.signal.reason.message).to.include(
-        // The thread tells only that it has not extended the lock.
-        kind.includes('thread')
-          ? 'it could not be extended in time'
-          : 'it could not be extended in time (node 0: 0 of 1 replicas confirmed in 75 ms)',
-      );
-    });
+        expect(tookMs).to.be.below(ttlMs);
+        expect(signal.reason).to.be.instanceOf(LockLostError);
+        expect(signal.reason.message).to.include(
+          'it could not be extended in time (node 0: 0 of 1 replicas confirmed in 75 ms)',
+        );
+      },
+    );
   }
 });
 
