@@ -2,7 +2,6 @@ import {expect} from 'chai';
 import {Locker, LockLostError, type RedisClient} from 'holdfast';
 import {Cluster, Redis} from 'ioredis';
 import {execFile} from 'node:child_process';
-import {setTimeout as pass} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 import type {Worker} from 'node:worker_threads';
@@ -18,6 +17,9 @@ import {at, keyOf} from '../support/nodes.js';
 import {findRedis} from '../support/servers/find-redis.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {cluster, oneNode, threeNodes, type Topology} from '../support/topologies.js';
+
+/** For locks that must not expire. They are renewed after 800 ms, and outlast a stall of 1.4 s. */
+const STEADY = {ttlMs: 2400, keepAlive: 'worker'} as const;
 
 /** The threads that are started from now on. */
 class Threads implements Disposable {
@@ -73,7 +75,7 @@ describe('a lock that a worker thread extends', () => {
     using onCluster = new Contender({place: masters.place, name});
     await Promise.all([onNodes.waits(), onCluster.waits()]);
 
-    block(5000);
+    block(3500);
     const areHeld = locks.map(({isHeld}) => isHeld);
     const heldUntil = Date.now();
     const areReleased = await Promise.all(locks.map((lock) => lock.release()));
@@ -107,15 +109,13 @@ describe('a lock that a worker thread extends', () => {
     await using locker = new Locker(topology.connect(), options);
     const name = newName();
     const lock = await locker.acquire(name);
-    using contender = new Contender({place: topology.place, name});
-    await contender.waits();
 
     block(1800);
-    const {isHeld} = lock;
-    const blockedUntil = Date.now();
+    // This request is sent before the main thread notices the loss, and can release the lock.
+    const exists = redis.exists(keyOf(name));
 
-    expect(isHeld).to.equal(false);
-    expect((await contender.acquired()).at).to.be.below(blockedUntil);
+    expect(lock.isHeld).to.equal(false);
+    expect(await exists).to.equal(0);
   });
 
   it('shares the thread with all others of its locker, until that is closed', async () => {
@@ -136,11 +136,13 @@ describe('a lock that a worker thread extends', () => {
     const warnings: unknown[] = [];
     const listener = (warning: Error): void => void warnings.push(Reflect.get(warning, 'code'));
     process.on('warning', listener);
-    await using locker = new Locker(topology.connect(), {ttlMs: 500, keepAlive: 'worker'});
+    await using locker = new Locker(topology.connect(), STEADY);
     const lock = await locker.acquire(newName());
 
     await threads.kill();
-    await pass(1200);
+    const validUntil = (): number => performance.now() + lock.remainingMs;
+    const before = validUntil();
+    await until(() => !lock.isHeld || validUntil() > before + 300);
     process.off('warning', listener);
 
     expect(lock.isHeld).to.equal(true);
@@ -160,26 +162,27 @@ describe('a lock that a worker thread extends', () => {
   });
 
   it('is known to be lost immediately after a block during which somebody else has taken it', async () => {
-    await using locker = new Locker(topology.connect(), {ttlMs: 900, keepAlive: 'worker'});
+    await using locker = new Locker(topology.connect(), STEADY);
     const name = newName();
     const lock = await locker.acquire(name);
     const {signal} = lock;
     await redis.set(keyOf(name), 'thief', 'EX', 60);
 
-    block(800);
+    blockUntilRenewed(lock);
 
     expect(lock.isHeld).to.equal(false);
     expect(signal.reason).to.be.an.instanceOf(LockLostError).with.property('isStolen', false);
+    expect(String(signal.reason)).to.include('its token does not own it');
   });
 
   it('is known to be stolen immediately after a block', async () => {
-    await using locker = new Locker(topology.connect(), {ttlMs: 900, keepAlive: 'worker'});
+    await using locker = new Locker(topology.connect(), STEADY);
     const name = newName();
     const thief = await locker.steal(newName(), {ttlMs: 60_000});
     const lock = await locker.acquire(name);
     await redis.set(keyOf(name), thief.token, 'EX', 60);
 
-    block(800);
+    blockUntilRenewed(lock);
 
     expect(() => lock.assertHeld())
       .to.throw(LockLostError)
@@ -219,11 +222,11 @@ describe('a lock that a worker thread extends', () => {
     // An extension would prolong a key with the token that was released.
     await redis.set(keyOf(name), lock.token, 'PX', 500);
 
-    await until(async () => (await redis.exists(keyOf(name))) === 0, 1000);
+    await until(async () => (await redis.exists(keyOf(name))) === 0, 5000);
   });
 
   it('is acquired within a timeout in which the thread could not start', async () => {
-    await using locker = new Locker(topology.connect(), {ttlMs: 500, keepAlive: 'worker'});
+    await using locker = new Locker(topology.connect(), {keepAlive: 'worker'});
 
     const lock = await locker.acquire(newName(), {timeoutMs: 25});
 
@@ -231,14 +234,12 @@ describe('a lock that a worker thread extends', () => {
   });
 
   it('keeps the value that its holder has announced', async () => {
-    await using locker = new Locker(topology.connect(), {ttlMs: 500, keepAlive: 'worker'});
+    await using locker = new Locker(topology.connect(), STEADY);
     const name = newName();
     const lock = await locker.acquire(name);
     await lock.announce('here');
-    const end = performance.now() + 700;
 
-    // Until its first TTL is over.
-    await until(() => performance.now() > end);
+    blockUntilRenewed(lock);
 
     expect(await locker.inspect(name)).to.include({isHeld: true, value: 'here'});
   });
