@@ -9,6 +9,7 @@ import {oneNode} from '../support/topologies.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
+import {callMain} from './support/call-main.js';
 import {holdfast, type Holdfast} from './support/holdfast.js';
 
 // A busy machine may need some seconds to start a process.
@@ -16,11 +17,11 @@ const SOON_MS = 15_000;
 
 // Prints its process id and runs until it gets a signal.
 const SLEEP = ['sh', '-c', 'echo pid $$; exec sleep 60'];
-// Exits half a second after SIGTERM.
+// Exits a moment after SIGTERM.
 const SLOW = [
   'sh',
   '-c',
-  "trap 'echo told; sleep 0.5; exit 0' TERM; echo pid $$; while :; do sleep 0.02; done",
+  "trap 'echo told; sleep 0.2; exit 0' TERM; echo pid $$; while :; do sleep 0.02; done",
 ];
 
 describe('holdfast elect', function () {
@@ -66,6 +67,11 @@ describe('holdfast elect', function () {
   const isLed = async (name: string): Promise<boolean> =>
     (await redis.exists(`lock:${name}`)) === 1;
 
+  /** Ends a term and tells the leader, which then need not wait for a renewal to find out. */
+  async function depose(name: string): Promise<void> {
+    expect(await callMain(servers, ['release', name, '--force'])).to.include({code: 0});
+  }
+
   it('runs the command with the name, the fencing token and the id in its environment', async () => {
     const name = newName();
     const line = 'echo $HOLDFAST_RESOURCE $HOLDFAST_FENCE $HOLDFAST_LEADER_ID';
@@ -107,8 +113,8 @@ describe('holdfast elect', function () {
 
   it('stops the command when the leadership is lost, and then campaigns again', async () => {
     const name = newName();
-    const one = await leader([name, '--ttl', '600ms'], SLOW);
-    await redis.set(`lock:${name}`, 'somebody else', 'PX', 100);
+    const one = await leader([name], SLOW);
+    await depose(name);
 
     await until(() => pidsIn(one.stdout).length === 2, SOON_MS);
 
@@ -120,8 +126,8 @@ describe('holdfast elect', function () {
 
   it('exits with 79 instead with --once', async () => {
     const name = newName();
-    const one = await leader([name, '--ttl', '600ms', '--once']);
-    await redis.del(`lock:${name}`);
+    const one = await leader([name, '--once']);
+    await depose(name);
 
     expect(await one.ended).to.equal(79);
   });
@@ -143,8 +149,10 @@ describe('holdfast elect', function () {
 
   it('does not campaign again when it gets a signal while it stops a command', async () => {
     const name = newName();
-    const one = await leader([name, '--ttl', '4s', '--grace', '2s'], SLOW);
-    await redis.set(`lock:${name}`, 'somebody else', 'PX', 60_000);
+    // Only the second SIGTERM ends this command.
+    const script = "trap 'trap - TERM; echo told' TERM; echo pid $$; while :; do sleep 0.02; done";
+    const one = await leader([name, '--ttl', '1h'], ['sh', '-c', script]);
+    await depose(name);
     await until(() => one.stdout.includes('told'), SOON_MS);
 
     one.child.kill('SIGTERM');

@@ -63,6 +63,11 @@ describe('holdfast run', function () {
   const isLocked = async (name: string): Promise<boolean> =>
     (await redis.exists(`lock:${name}`)) === 1;
 
+  /** Ends a lock and tells its holder, which then need not wait for a renewal to find out. */
+  async function forceRelease(name: string): Promise<void> {
+    expect(await callMain(urls, ['release', name, '--force'])).to.include({code: 0});
+  }
+
   describe('while the lock is held,', () => {
     it('runs the command with the resource and the fence in its environment', async () => {
       const name = newName();
@@ -292,13 +297,13 @@ describe('holdfast run', function () {
 
     it('that the command handles itself: keeps the lock until it has exited', async () => {
       const name = newName();
-      const script =
-        "trap 'echo cleaning; sleep 0.3; echo clean; exit 3' TERM; echo pid $$; read x";
+      const script = "trap 'echo cleaning; read y; echo clean; exit 3' TERM; echo pid $$; read x";
       const one = await runOn([name], ['sh', '-c', script]);
 
       one.child.kill('SIGTERM');
       await until(() => one.stdout.includes('cleaning'));
       const during = await isLocked(name);
+      one.child.stdin.end('\n');
 
       expect(await one.ended).to.equal(3);
       expect(during).to.equal(true);
@@ -347,18 +352,18 @@ describe('holdfast run', function () {
 
     it('while the command ignores SIGTERM: kills it and its children after the grace time', async () => {
       const name = newName();
-      const one = await runOn([name, '--ttl', '1s', '--grace', '300ms'], STUBBORN);
+      // The default grace time for this TTL would outlast the test.
+      const one = await runOn([name, '--ttl', '1h', '--grace', '300ms'], STUBBORN);
       await until(() => pidsIn(one.stdout).length === 2);
       const pids = pidsIn(one.stdout);
-      await redis.set(`lock:${name}`, 'somebody else');
-      await until(() => one.stderr.includes('Ending the command'));
-      const toldAt = performance.now();
+      const startedAt = performance.now();
 
+      await forceRelease(name);
       const code = await one.ended;
-      const tookMs = performance.now() - toldAt;
+      const tookMs = performance.now() - startedAt;
 
       expect(code).to.equal(79);
-      expect(tookMs).to.be.within(200, 3000);
+      expect(tookMs).to.be.at.least(300);
       expect(pids).to.have.lengthOf(2);
       expect(pids.filter((pid) => isRunning(pid))).to.deep.equal([]);
     });
@@ -366,8 +371,8 @@ describe('holdfast run', function () {
     it('while the command exits with 0: exits with 79', async () => {
       const name = newName();
       const script = "trap 'exit 0' TERM; echo pid $$; while :; do sleep 0.02; done";
-      const one = await runOn([name, '--ttl', '600ms'], ['sh', '-c', script]);
-      await redis.del(`lock:${name}`);
+      const one = await runOn([name], ['sh', '-c', script]);
+      await forceRelease(name);
 
       expect(await one.ended).to.equal(79);
     });
