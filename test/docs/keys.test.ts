@@ -17,7 +17,7 @@ const secondsOf = (suffix: string): number => {
 describe('the keys in the page on how it works', () => {
   it('expire when it says, also if the lock has a shorter TTL', async () => {
     const topology = await oneNode.get();
-    await using locker = new Locker(topology.connect(), {ttlMs: 2000});
+    await using locker = new Locker(topology.connect(), {ttlMs: 10_000});
     const name = newName();
     await using lock = await locker.acquire(name);
     await lock.announce('text');
