@@ -87,8 +87,10 @@ describe('the commands of the application on the client of a locker', () => {
       ioredisPackages.map(({title, Redis: Client}) => [
         title,
         async (url: string) => {
-          const client = new Client(url, {commandTimeout: 300, enableAutoPipelining: true});
+          const client = new Client(url, {enableAutoPipelining: true});
           await once(client, 'ready');
+          // The login would have this timeout too, which is too short on a busy machine.
+          client.options.commandTimeout = 300;
           return {client, ping: () => client.ping(), ...closing(() => client.disconnect())};
         },
       ]),

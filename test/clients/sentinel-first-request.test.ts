@@ -1,10 +1,10 @@
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
-import {setTimeout as pass} from 'node:timers/promises';
 import {createSentinel} from 'redis';
 
 import {Deferred} from '../support/deferred.js';
+import {inMs} from '../support/in-ms.js';
 import {at} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
@@ -15,7 +15,7 @@ import {closing} from './support/closing.js';
 describe('the first request with a Sentinel client of the package redis', () => {
   before(ownServersOnly);
 
-  it('waits only once for a silent sentinel, so that a short lease is renewed', async () => {
+  it('waits only once for a silent sentinel, and not at each renewal', async () => {
     await using group = await startSentinel('main', 5000);
     await using proxy = await startProxy(at(group.sentinels, 0));
     const sentinelRootNodes = [{host: '127.0.0.1', port: proxy.port}];
@@ -25,10 +25,13 @@ describe('the first request with a Sentinel client of the package redis', () => 
     proxy.hold();
 
     await using locker = new Locker(client);
-    const lock = await locker.acquire('a', {ttlMs: 500});
-    await pass(1000);
+    const lock = await locker.acquire('a');
+    const tookMs = await inMs(async () => {
+      for (let count = 0; count < 20; count += 1) await lock.extend();
+    });
 
-    expect(lock.isHeld).to.equal(true);
+    // Each wait for the sentinel takes 500 ms.
+    expect(tookMs).to.be.below(20 * 250);
   });
 
   it('is served while later logins of the client hang', async () => {

@@ -9,12 +9,12 @@ import {concurrentTests} from '../support/concurrent-tests.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {rejectionOf} from '../support/rejection.js';
 import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
+import {TimeJump} from '../support/time-jump.js';
 import {until} from '../support/until.js';
 import {lockersOn} from '../support/lockers.js';
 import {newName} from '../support/names.js';
 import {at, keyOf} from '../support/nodes.js';
 import {untilSubscribed} from '../support/subscribed.js';
-import {TimeJump} from './support/time-jump.js';
 import type {Replaced} from './workers/replaced.worker.js';
 import {layouts, oneNode} from '../support/topologies.js';
 

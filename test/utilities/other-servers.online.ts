@@ -8,9 +8,7 @@ for (const spec of ['redis-server=6.2', 'redis-server=8', 'valkey-server=9']) {
     // The first test may have to download the server.
     this.timeout(120_000);
 
-    const find = () => installed(spec);
-
-    describe('in their examples', () => onServer(testExamples, find));
-    describe('in edge cases', () => onServer(testEdgeCases, find));
+    describe('in their examples', () => onServer(testExamples, () => installed(spec)));
+    describe('in edge cases', () => onServer(testEdgeCases, () => installed(spec)));
   });
 }

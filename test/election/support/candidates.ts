@@ -2,7 +2,7 @@ import {spawn, type ChildProcessByStdio} from 'node:child_process';
 import type {Readable} from 'node:stream';
 import {fileURLToPath} from 'node:url';
 
-import {TimeJump} from '../../holding/support/time-jump.js';
+import {TimeJump} from '../../support/time-jump.js';
 import type {CandidateOptions} from '../workers/candidate.worker.js';
 
 const worker = fileURLToPath(new URL('../workers/candidate.worker.js', import.meta.url));

@@ -3,9 +3,9 @@ import type {LeadershipEndedError, Term} from 'holdfast/election';
 import {Redis} from 'ioredis';
 import {setTimeout as delay} from 'node:timers/promises';
 
-import {clocksOf} from '../../holding/support/time-jump.js';
 import {loadElection, loadHoldfast} from '../../support/built-package.js';
 import {connectTo, type Place} from '../../support/place.js';
+import {clocksOf} from '../../support/time-jump.js';
 
 const {Locker} = await loadHoldfast();
 const {LeaderElection} = await loadElection();

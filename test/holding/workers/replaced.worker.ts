@@ -4,7 +4,7 @@ import {once} from 'node:events';
 
 import {loadElection, loadHoldfast} from '../../support/built-package.js';
 import {connectTo, type Place} from '../../support/place.js';
-import {clocksOf} from '../support/time-jump.js';
+import {clocksOf} from '../../support/time-jump.js';
 
 const {Locker, LockLostError} = await loadHoldfast();
 const {LeaderElection} = await loadElection();
