@@ -24,9 +24,14 @@ describe('the release after a brief hold', () => {
     const {clock} = nodes;
     const redis = at(nodes.all, 0);
     // The replies keep their order, and several come in one pass of the event loop.
-    const inOwnTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
     const locker = new Locker({
-      send: (command, args) => redis.send(command, args).finally(inOwnTurn),
+      async send(command, args) {
+        try {
+          return await redis.send(command, args);
+        } finally {
+          await new Promise((resolve) => setImmediate(resolve));
+        }
+      },
     });
     await clock.until(locker.using('warm-up', () => {}));
 
