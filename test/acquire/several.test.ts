@@ -3,6 +3,7 @@ import {Locker, LockTimeoutError} from 'holdfast';
 
 import {rejectionOf} from '../support/rejection.js';
 import {seededRandom, shuffle} from '../support/shuffle.js';
+import {callsOf} from '../support/stats.js';
 import {until} from '../support/until.js';
 import {lockersOn} from '../support/lockers.js';
 import {MemoryNodes} from '../support/memory-nodes.js';
@@ -63,7 +64,7 @@ for (const layout of [oneNode, threeNodes, cluster]) {
       expect(await (await both).release()).to.equal(true);
     });
 
-    it('is acquired when another process has released the last of them', async () => {
+    it('is notified and acquired when another process has released the last of them', async () => {
       const [a = '', b = ''] = newNames(2);
       const lock = await lockers.one.acquire(a);
       const waiting = lockers.other.acquire([a, b]);
@@ -72,8 +73,13 @@ for (const layout of [oneNode, threeNodes, cluster]) {
         return info.nodes.every(({waiters}) => waiters === 1);
       });
 
+      const published = (): Promise<string> =>
+        Promise.all(lockers.topology.direct.map((redis) => callsOf(redis, 'publish'))).then(String);
+      const before = await published();
+
       await lock.release();
 
+      expect(await published()).to.not.equal(before);
       expect(await (await waiting).release()).to.equal(true);
     });
 

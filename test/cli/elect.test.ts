@@ -9,7 +9,7 @@ import {oneNode} from '../support/topologies.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
-import {callMain} from './support/call-main.js';
+import {forceRelease} from './support/force-release.js';
 import {holdfast, type Holdfast} from './support/holdfast.js';
 
 // A busy machine may need some seconds to start a process.
@@ -67,11 +67,6 @@ describe('holdfast elect', function () {
   const isLed = async (name: string): Promise<boolean> =>
     (await redis.exists(`lock:${name}`)) === 1;
 
-  /** Ends a term and tells the leader, which then need not wait for a renewal to find out. */
-  async function depose(name: string): Promise<void> {
-    expect(await callMain(servers, ['release', name, '--force'])).to.include({code: 0});
-  }
-
   it('runs the command with the name, the fencing token and the id in its environment', async () => {
     const name = newName();
     const line = 'echo $HOLDFAST_RESOURCE $HOLDFAST_FENCE $HOLDFAST_LEADER_ID';
@@ -114,7 +109,7 @@ describe('holdfast elect', function () {
   it('stops the command when the leadership is lost, and then campaigns again', async () => {
     const name = newName();
     const one = await leader([name], SLOW);
-    await depose(name);
+    await forceRelease(servers, name);
 
     await until(() => pidsIn(one.stdout).length === 2, SOON_MS);
 
@@ -126,8 +121,9 @@ describe('holdfast elect', function () {
 
   it('exits with 79 instead with --once', async () => {
     const name = newName();
-    const one = await leader([name, '--once']);
-    await depose(name);
+    const one = await leader([name, '--once', '--ttl', '3s']);
+    // Nothing tells the leader, so its next renewal has to find out.
+    await redis.del(`lock:${name}`);
 
     expect(await one.ended).to.equal(79);
   });
@@ -152,7 +148,7 @@ describe('holdfast elect', function () {
     // Only the second SIGTERM ends this command.
     const script = "trap 'trap - TERM; echo told' TERM; echo pid $$; while :; do sleep 0.02; done";
     const one = await leader([name, '--ttl', '1h'], ['sh', '-c', script]);
-    await depose(name);
+    await forceRelease(servers, name);
     await until(() => one.stdout.includes('told'), SOON_MS);
 
     one.child.kill('SIGTERM');

@@ -15,6 +15,7 @@ import {startRedis} from '../support/servers/start-redis.js';
 import {startSentinel} from '../support/servers/start-sentinel.js';
 import {until} from '../support/until.js';
 import {callMain, COMMAND, type Outcome} from './support/call-main.js';
+import {forceRelease} from './support/force-release.js';
 import {BIN, holdfast, type Holdfast} from './support/holdfast.js';
 
 // Prints its process id and runs until it gets a signal.
@@ -62,11 +63,6 @@ describe('holdfast run', function () {
 
   const isLocked = async (name: string): Promise<boolean> =>
     (await redis.exists(`lock:${name}`)) === 1;
-
-  /** Ends a lock and tells its holder, which then need not wait for a renewal to find out. */
-  async function forceRelease(name: string): Promise<void> {
-    expect(await callMain(urls, ['release', name, '--force'])).to.include({code: 0});
-  }
 
   describe('while the lock is held,', () => {
     it('runs the command with the resource and the fence in its environment', async () => {
@@ -358,7 +354,7 @@ describe('holdfast run', function () {
       const pids = pidsIn(one.stdout);
       const startedAt = performance.now();
 
-      await forceRelease(name);
+      await forceRelease(urls, name);
       const code = await one.ended;
       const tookMs = performance.now() - startedAt;
 
@@ -372,7 +368,7 @@ describe('holdfast run', function () {
       const name = newName();
       const script = "trap 'exit 0' TERM; echo pid $$; while :; do sleep 0.02; done";
       const one = await runOn([name], ['sh', '-c', script]);
-      await forceRelease(name);
+      await forceRelease(urls, name);
 
       expect(await one.ended).to.equal(79);
     });

@@ -2,7 +2,7 @@ import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {LeaderElection} from 'holdfast/election';
 
-import {block} from '../support/block.js';
+import {blockUntilRenewed} from '../support/block-until-renewed.js';
 import {Deferred} from '../support/deferred.js';
 import {newName} from '../support/names.js';
 import {oneNode} from '../support/topologies.js';
@@ -41,10 +41,7 @@ describe('an election between processes', () => {
 
     await new LeaderElection(locker, newName(), {keepAlive: 'worker'}).run(
       (term) => {
-        const validUntil = (): number => performance.now() + term.remainingMs;
-        const before = validUntil();
-        // Only the worker can renew the lock meanwhile. The margin is for the time between the two readings.
-        while (term.isLeader && validUntil() < before + 300) block(20);
+        blockUntilRenewed(term);
         led.push(term.isLeader, !term.signal.aborted);
         stop.abort();
       },

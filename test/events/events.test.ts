@@ -7,6 +7,7 @@ import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
 import {rejectionOf} from '../support/rejection.js';
+import {clocksAhead} from '../support/time-jump.js';
 import {until} from '../support/until.js';
 import {nextWarning} from '../support/warning.js';
 import {MemoryNodes} from '../support/memory-nodes.js';
@@ -77,7 +78,7 @@ describe('the events of a locker', () => {
 
   it('tell when the heartbeat extends a lock', async () => {
     let aheadMs = 0;
-    const clocks = {monotonic: () => performance.now() + aheadMs, wall: () => Date.now() + aheadMs};
+    const clocks = clocksAhead(() => aheadMs);
     await using holder = new Locker(topology.connect(), {ttlMs: 60_000, clocks});
     let isExtended = false;
     holder.on('extended', () => (isExtended = true));

@@ -9,7 +9,7 @@ import {concurrentTests} from '../support/concurrent-tests.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {rejectionOf} from '../support/rejection.js';
 import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
-import {TimeJump} from '../support/time-jump.js';
+import {clocksAhead, TimeJump} from '../support/time-jump.js';
 import {until} from '../support/until.js';
 import {lockersOn} from '../support/lockers.js';
 import {newName} from '../support/names.js';
@@ -95,10 +95,7 @@ for (const layout of layouts) {
       const name = newName();
       const clients = topology.connect();
       let blockedMs = 0;
-      const clocks = {
-        monotonic: () => performance.now() + blockedMs,
-        wall: () => Date.now() + blockedMs,
-      };
+      const clocks = clocksAhead(() => blockedMs);
       await using one = new Locker(clients, {clocks});
       const thief = await other.steal(newName(), long);
 
@@ -376,7 +373,7 @@ describe('a process that was stopped while its lock was stolen', () => {
       try {
         await until(() => messages.length > 0, 10_000);
         const token = await at(topology.direct, 0).get(keyOf(task.name));
-        await untilSubscribed(topology, {token} as Lock);
+        await untilSubscribed(topology, {token: token ?? ''});
         child.kill('SIGSTOP');
         await (await locker.steal(task.name)).release();
         jump.happen();

@@ -7,7 +7,7 @@ import {promisify} from 'node:util';
 import type {Worker} from 'node:worker_threads';
 
 import {closing} from '../clients/support/closing.js';
-import {blockUntilRenewed} from '../support/block-until-renewed.js';
+import {blockUntilRenewed, watchRenewal} from '../support/block-until-renewed.js';
 import {block} from '../support/block.js';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
@@ -140,9 +140,7 @@ describe('a lock that a worker thread extends', () => {
     const lock = await locker.acquire(newName());
 
     await threads.kill();
-    const validUntil = (): number => performance.now() + lock.remainingMs;
-    const before = validUntil();
-    await until(() => !lock.isHeld || validUntil() > before + 300);
+    await until(watchRenewal(lock));
     process.off('warning', listener);
 
     expect(lock.isHeld).to.equal(true);

@@ -21,7 +21,8 @@ describe('the package', () => {
   before(async () => {
     const args = ['pack', '--dry-run', '--json', '--ignore-scripts'];
     const {stdout} = await promisify(execFile)('npm', args, {cwd: ROOT});
-    [packed] = JSON.parse(stdout) as [typeof packed];
+    // npm 12 prints an object, and older versions print an array.
+    [packed] = Object.values(JSON.parse(stdout) as object) as [typeof packed];
   });
 
   it('has its licence and the notices of what it bundles', () => {

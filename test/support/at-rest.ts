@@ -1,17 +1,17 @@
 import {until} from './until.js';
 
-/** The polls are at least 5 ms apart. Time alone would also pass while this process stalls. */
-const QUIET_POLLS = 20;
-
 /** Resolves with a number once it is the same for some time. */
 export async function atRest(count: () => number | Promise<number>): Promise<number> {
   let last = -1;
+  let since = 0;
   let quietPolls = 0;
   await until(async () => {
     const now = await count();
-    quietPolls = now === last ? quietPolls + 1 : 0;
+    if (now !== last) [since, quietPolls] = [performance.now(), 0];
     last = now;
-    return quietPolls >= QUIET_POLLS;
+    // Time alone would also pass while this process stalls.
+    quietPolls += 1;
+    return performance.now() - since > 100 && quietPolls > 3;
   });
   return last;
 }

@@ -1,15 +1,24 @@
-import type {Lock} from 'holdfast';
-
 import {block} from './block.js';
+
+/** A lock, or the term of a leader. */
+interface Renewable {
+  readonly remainingMs: number;
+}
+
+/** Returns a function that says whether a lock has been renewed or has ended since this call. */
+export function watchRenewal(lock: Renewable): () => boolean {
+  const validUntil = (): number => performance.now() + lock.remainingMs;
+  const before = validUntil();
+  // The margin is for the time between the two readings of the clock.
+  return () => lock.remainingMs === 0 || validUntil() > before + 300;
+}
 
 /**
  * Blocks the event loop until a lock has been renewed or is lost, and returns whether it is held.
  * Only a worker thread can renew a lock meanwhile.
  */
-export function blockUntilRenewed(lock: Lock): boolean {
-  const validUntil = (): number => performance.now() + lock.remainingMs;
-  const before = validUntil();
-  // The margin is for the time between the two readings of the clock.
-  while (lock.isHeld && validUntil() < before + 300) block(20);
-  return lock.isHeld;
+export function blockUntilRenewed(lock: Renewable): boolean {
+  const isOver = watchRenewal(lock);
+  while (!isOver()) block(20);
+  return lock.remainingMs > 0;
 }

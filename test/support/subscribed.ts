@@ -7,7 +7,10 @@ import {until} from './until.js';
  * Resolves when the locker that holds a lock has subscribed on every node. A locker does so a
  * moment after it has acquired its first lock.
  */
-export async function untilSubscribed(topology: Topology, {token}: Lock): Promise<void> {
+export async function untilSubscribed(
+  topology: Topology,
+  {token}: Pick<Lock, 'token'>,
+): Promise<void> {
   const channel = `holdfast:${token.slice(0, 12)}`;
   const nodes = topology.connect().length;
   await until(async () => {

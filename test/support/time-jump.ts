@@ -23,8 +23,12 @@ export class TimeJump implements Disposable {
   }
 }
 
+/** The clocks of this process, which are ahead by as much as a function says. */
+export const clocksAhead = (aheadMs: () => number): Clocks => ({
+  monotonic: () => performance.now() + aheadMs(),
+  wall: () => Date.now() + aheadMs(),
+});
+
 /** The clocks of this process, which are an hour ahead once a `TimeJump` has happened. */
-export function clocksOf(path: string): Clocks {
-  const aheadMs = (): number => (existsSync(path) ? HOUR_MS : 0);
-  return {monotonic: () => performance.now() + aheadMs(), wall: () => Date.now() + aheadMs()};
-}
+export const clocksOf = (path: string): Clocks =>
+  clocksAhead(() => (existsSync(path) ? HOUR_MS : 0));

@@ -114,6 +114,18 @@ for (const layout of [oneNode, cluster]) {
       });
     }
 
+    it('serves its waiters after its key is deleted', async () => {
+      const name = newName();
+      const lock = await lockers.create().acquire(name);
+      const sections = [1, 2].map(() => lockers.create().using(name, () => 'done'));
+      await lockers.haveQueued(name, 2);
+
+      await at(topology.connect(), 0).del(queueKeyOf(name));
+      await lock.release();
+
+      expect(await Promise.all(sections)).to.deep.equal(['done', 'done']);
+    });
+
     it('leaves no keys behind but the counter', async () => {
       const name = newName();
       const fences: number[] = [];
