@@ -20,6 +20,26 @@ describe('the release after a brief hold', () => {
     expect(error).to.be.an.instanceOf(LockLostError);
   });
 
+  it('adds no block of the event loop to `holdAtLeastMs`', async () => {
+    const {machine, locker} = nodes.start({ttlMs: 10_000}, nodes.all.slice(0, 1));
+    const holdBriefly = async (): Promise<unknown> => {
+      const lock = await locker.acquire('a', {holdAtLeastMs: 2000});
+      const pending = locker.inspect('other');
+      setImmediate(() => machine.freeze());
+      return Promise.all([lock.release(), pending]);
+    };
+
+    // A release whose script Redis lacks would be sent again after the block.
+    await nodes.clock.until(locker.using('warm-up', {holdAtLeastMs: 10}, () => {}));
+    const holding = machine.run(holdBriefly);
+    await nodes.clock.advance(1500);
+    machine.thaw();
+    await nodes.clock.advance(600);
+
+    expect(await at(nodes.all, 0).send('EXISTS', [KEY])).to.equal(0);
+    await holding;
+  });
+
   it('reports no loss if a stall has made the locker send its acquisition twice', async () => {
     const {clock} = nodes;
     const redis = at(nodes.all, 0);
