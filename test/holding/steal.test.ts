@@ -374,6 +374,8 @@ describe('a process that was stopped while its lock was stolen', () => {
         await until(() => messages.length > 0, 10_000);
         const token = await at(topology.direct, 0).get(keyOf(task.name));
         await untilSubscribed(topology, {token: token ?? ''});
+        child.send('subscribed');
+        await until(() => messages.includes('rests'));
         child.kill('SIGSTOP');
         await (await locker.steal(task.name)).release();
         jump.happen();
@@ -385,7 +387,7 @@ describe('a process that was stopped while its lock was stolen', () => {
         child.kill('SIGKILL');
       }
 
-      expect(messages).to.deep.equal(['holds', true]);
+      expect(messages).to.deep.equal(['holds', 'rests', true]);
     });
   }
 });

@@ -3,6 +3,8 @@ import {join} from 'node:path';
 
 import {at} from '../../support/nodes.js';
 import {sweep} from '../../support/sweeps.js';
+import {oneNode} from '../../support/topologies.js';
+import {callMain} from './call-main.js';
 import {copyBeside, type Copy} from './holdfast.js';
 
 /** The folders in `node_modules` of the client packages that the command line can use. */
@@ -21,9 +23,14 @@ export function copiesWithEachClient(): (name: string) => Copy {
 
   before(async () => {
     copies = await Promise.all(PACKAGES.map((name) => copyBeside(name)));
-    if (!PACKAGES.includes('redis5')) return;
-    const modules = join(copyWith('redis5').folder, 'node_modules');
-    await rename(join(modules, 'redis5'), join(modules, 'redis'));
+    if (PACKAGES.includes('redis5')) {
+      const modules = join(copyWith('redis5').folder, 'node_modules');
+      await rename(join(modules, 'redis5'), join(modules, 'redis'));
+    }
+    // Loading a package blocks this process, for seconds on a busy machine. In a test, that would
+    // use up the time in which the other packages have to connect.
+    const {urls} = (await oneNode.get()).place;
+    for (const copy of copies) await callMain(urls, ['who', 'x'], copy);
   });
 
   after(() => Promise.all(copies.map((copy) => copy[Symbol.asyncDispose]())));

@@ -1,6 +1,8 @@
 // Holds a lock, or leads, until that is stolen: node replaced.worker.js '{"place": …, "name": …, "kind": …, "jump": …}'
-// Sends `holds` when it does, and then whether the lock was stolen, as the first listener of its signal learns it.
+// Sends `holds` when it does, `rests` in reply to a message, and then whether the lock was stolen, as
+// the first listener of its signal learns it.
 import {once} from 'node:events';
+import {setTimeout as pass} from 'node:timers/promises';
 
 import {loadElection, loadHoldfast} from '../../support/built-package.js';
 import {connectTo, type Place} from '../../support/place.js';
@@ -24,6 +26,11 @@ const terms = new LeaderElection(locker, name).terms();
 const {signal} = kind === 'lock' ? await locker.acquire(name) : ((await terms.next()).value ?? {});
 if (signal === undefined) throw new Error('Nobody leads');
 process.send?.('holds');
+await once(process, 'message');
+// The locker handles its new subscription meanwhile. If the process were stopped in that work, it
+// would look at the clock before it reads the notification.
+await pass(100);
+process.send?.('rests');
 await once(signal, 'abort');
 const reason: unknown = signal.reason;
 const loss = reason instanceof LockLostError ? reason : (reason as Error).cause;
