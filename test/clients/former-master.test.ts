@@ -6,13 +6,18 @@ import {Redis} from 'ioredis';
 import {startClusterGroup} from '../fail-over/support/group.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {at} from '../support/nodes.js';
+import {rejectionOf} from '../support/rejection.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
+import {startProxy} from '../support/servers/proxy.js';
+import {startCluster} from '../support/servers/start-cluster.js';
+import {startRedis} from '../support/servers/start-redis.js';
 import {haveReplicated} from '../support/servers/start-replicated.js';
 import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {connecting} from './support/clients.js';
 import {closing} from './support/closing.js';
 import {nodeRedisPackages} from './support/packages.js';
+import {ProxiedCluster, TAGS} from './support/proxied-cluster.js';
 
 describe('a former master of a Cluster', () => {
   const together = concurrentTests({atATime: 3});
@@ -45,6 +50,40 @@ describe('a former master of a Cluster', () => {
       await haveReplicated(master, 1);
 
       expect(await locker.using('order', () => 'locked')).to.equal('locked');
+    });
+
+    together(`is not asked for the masters after its removal, with ${title}`, async () => {
+      await using cluster = await ProxiedCluster.start();
+      const library = connecting.find(({name}) => name === title) ?? expect.fail();
+      const {client, close} = await library.open(cluster.place);
+      const admin = new Redis(at(cluster.direct.masters, 0));
+      using _ = closing(() => [admin.disconnect(), close()]);
+      await admin.call('CLUSTER', 'RESET');
+      // The removed server is the first to reply.
+      for (const proxy of cluster.proxies.slice(1)) proxy.delay(50);
+
+      await clientOf(client).findMasters?.();
+
+      expect(await clientOf(client).send('GET', [TAGS[1]])).to.equal(null);
+    });
+
+    together(`is no start-up node for a stand-in after its removal, with ${title}`, async () => {
+      await using cluster = await startCluster();
+      await using removed = await startRedis({args: ['--cluster-enabled', 'yes']});
+      const address = {host: removed.host, port: at(cluster.nodes, 0).port};
+      await using root = await startProxy(address);
+      const client = createCluster({rootNodes: [{url: root.url}]}).on('error', () => {});
+      await client.connect();
+      const own = clientOf(client).replace?.('silent', TAGS[0], () => {}) ?? expect.fail();
+      using _ = closing(() => [own.close(), client.destroy()]);
+      await own.ready;
+
+      // The key of another master needs a Cluster client of our own.
+      address.port = removed.port;
+      await rejectionOf(own.send('GET', [TAGS[1]]));
+      address.port = at(cluster.nodes, 0).port;
+
+      expect(await own.send('GET', [TAGS[1]])).to.equal(null);
     });
   }
 
