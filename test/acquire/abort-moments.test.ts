@@ -3,6 +3,7 @@ import {Locker, type Lock} from 'holdfast';
 import {MemoryRedis} from 'holdfast/testing';
 
 import {rejectionOf} from '../support/rejection.js';
+import {sweep} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 
 interface Call {
@@ -34,7 +35,7 @@ const calls: Readonly<Record<string, (call: Call) => Promise<Pick<Lock, 'release
     },
   };
 
-for (const count of [1, 3]) {
+for (const count of sweep([1, 3], (each) => each === 1)) {
   describe(`a signal that aborts a few microtasks after a reply of Redis, on ${count} nodes`, () => {
     for (const [title, begin] of Object.entries(calls)) {
       it(`leaves neither a lock nor a subscription: ${title}`, async () => {

@@ -9,6 +9,7 @@ import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {startReplicated, type ReplicatedServer} from '../support/servers/start-replicated.js';
 import {callsOf} from '../support/stats.js';
+import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {nodeRedisPackages} from './support/packages.js';
 
@@ -99,7 +100,7 @@ describe('a client of the package redis with `clientSideCache`', () => {
     expect([await sizeInSection(), await sizeInSection()]).to.deep.equal([0, 0]);
   });
 
-  for (const installed of nodeRedisPackages) {
+  for (const installed of sweepOfClients(nodeRedisPackages)) {
     it(`does not store a late reply in the cache that it has lost, with ${installed.title}`, async () => {
       const [name, balance] = [newName(), newName()];
       await using proxy = await startProxy(servers.master);

@@ -10,6 +10,7 @@ import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
+import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {closing} from './support/closing.js';
 import {ioredisPackages, nodeRedisPackages} from './support/packages.js';
@@ -37,7 +38,7 @@ const clients: readonly (readonly [string, Open])[] = [
       };
     },
   ]),
-  ...nodeRedisPackages.map(({title, createClient}): [string, Open] => [
+  ...sweepOfClients(nodeRedisPackages).map(({title, createClient}): [string, Open] => [
     title,
     async (url, pauseMs) => {
       const reconnectStrategy = (times: number): number | false => (times > 2 ? false : pauseMs);

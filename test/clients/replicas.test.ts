@@ -13,6 +13,7 @@ import {haveReplicated, startReplicated} from '../support/servers/start-replicat
 import {startRedis} from '../support/servers/start-redis.js';
 import {startSentinel} from '../support/servers/start-sentinel.js';
 import {rejectionOf} from '../support/rejection.js';
+import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {connecting} from './support/clients.js';
 import {closing} from './support/closing.js';
@@ -50,7 +51,9 @@ describe('locks that a replica has to confirm', () => {
       async () => {
         await using group = await start();
         const [replica] = group.replicas;
-        const clients = await Promise.all(connecting.map((library) => library.open(group.place)));
+        const clients = await Promise.all(
+          sweepOfClients(connecting).map((library) => library.open(group.place)),
+        );
         const lockers = clients.map(({client}) => new Locker(client, {replicas: 1}));
 
         const inTurn = await Promise.all(

@@ -225,7 +225,7 @@ describe('a Sentinel client whose master has a password and whose sentinels have
       nodeClientOptions: {password: PASSWORD},
     }).on('error', () => {});
 
-  for (const each of nodeRedisPackages) {
+  for (const each of sweepOfClients(nodeRedisPackages)) {
     it(`is told of planned fail-overs, with ${each.title}`, async () => {
       const client = await create(each).connect();
       await using locker = new Locker(client, {replicas: 1});
@@ -238,7 +238,7 @@ describe('a Sentinel client whose master has a password and whose sentinels have
     });
   }
 
-  for (const each of nodeRedisPackages) {
+  for (const each of sweepOfClients(nodeRedisPackages)) {
     for (const replicas of [0, 1]) {
       together(
         `locks while \`use\` has its only connection, with \`replicas: ${replicas}\` and ${each.title}`,

@@ -1,10 +1,11 @@
 import {expect} from 'chai';
 
+import {sweepOfSeeds} from '../support/sweeps.js';
 import {runPrograms} from './run-programs.js';
 import {textOf} from './text-of.js';
 
 const FIRST = Number(process.env['SEED'] ?? 1);
-const COUNT = 3 * Number(process.env['SEEDS'] ?? 10);
+const COUNT = 3 * sweepOfSeeds(30);
 
 describe('programs that mix calls of all kinds', function () {
   this.timeout(600_000);

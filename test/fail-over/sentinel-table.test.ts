@@ -1,5 +1,6 @@
 // A sample of sentinel-table.slow.ts.
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
+import {sweep} from '../support/sweeps.js';
 import {checkScene} from './support/sentinel-table.js';
 
 describe('a client in any state gets no second lock, and keeps its writes,', () => {
@@ -9,7 +10,7 @@ describe('a client in any state gets no second lock, and keeps its writes,', () 
     checkScene({
       kind: 'a planned fail-over',
       addressing: 'host names',
-      libraries: ['ioredis 6', 'redis 6'],
+      libraries: sweep(['ioredis 6', 'redis 6'], (_, index) => index === 0),
       isHurried: true,
     }));
 });

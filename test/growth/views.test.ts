@@ -7,6 +7,7 @@ import {ioredisPackages, nodeRedisPackages} from '../clients/support/packages.js
 import {newName} from '../support/names.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
+import {sweepOfClients} from '../support/sweeps.js';
 import {listenersOf} from './support/client-listeners.js';
 
 describe('further views of a client add no listeners to it', () => {
@@ -35,7 +36,7 @@ describe('further views of a client add no listeners to it', () => {
     });
   }
 
-  for (const each of nodeRedisPackages) {
+  for (const each of sweepOfClients(nodeRedisPackages)) {
     it(each.title, async () => {
       // `eventNames` of this client is empty unless the application has added a listener itself.
       const client = each.createClient({url: server.url}).on('error', () => {});

@@ -263,10 +263,13 @@ describe('a Redis that gets more requests than it can take', () => {
   });
 
   // The second fastest node decides how many quorums there can be.
-  for (const speeds of [
-    [4, MS_PER_LOCK, 6],
-    [1, MS_PER_LOCK, MS_PER_LOCK],
-  ]) {
+  for (const speeds of sweep(
+    [
+      [4, MS_PER_LOCK, 6],
+      [1, MS_PER_LOCK, MS_PER_LOCK],
+    ],
+    (_, index) => index === 0,
+  )) {
     it(`works at its capacity as three nodes that need ${speeds.join(', ')} ms for a lock`, async () => {
       const servers = speeds.map((msPerLock) => newServer(msPerLock));
       const clients = servers.map((server) => server.connect());

@@ -5,6 +5,7 @@ import {MemoryRedis} from 'holdfast/testing';
 import {ownedTimers} from '../support/owned-timers.js';
 import {rejectionOf} from '../support/rejection.js';
 import {seededRandom} from '../support/shuffle.js';
+import {sweep} from '../support/sweeps.js';
 import {SimulatedLimit} from './support/simulated-limit.js';
 
 describe('a rate limit', () => {
@@ -458,7 +459,7 @@ describe('a rate limit', () => {
     expect(limit.most).to.equal(1);
   });
 
-  for (const hanging of ['Redis', 'a process'] as const) {
+  for (const hanging of sweep(['Redis', 'a process'] as const, (each) => each === 'Redis')) {
     it(`reaches its rate again within a second after ${hanging} has hung`, async () => {
       for (const [options, least] of [
         [{limit: 10, windowMs: 1000}, 40],

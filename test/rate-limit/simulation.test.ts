@@ -1,12 +1,13 @@
 import {expect} from 'chai';
 
 import {Dice} from '../simulation/dice.js';
+import {sweepOfSeeds} from '../support/sweeps.js';
 import {runChanges} from './support/changing-limits.js';
 import {runSettling} from './support/settled-costs.js';
 import {SimulatedLimit, type SimulatedProcess} from './support/simulated-limit.js';
 
 const FIRST = Number(process.env['SEED'] ?? 1);
-const RUNS = Number(process.env['SEEDS'] ?? 5);
+const RUNS = sweepOfSeeds(5);
 
 interface Outcome {
   readonly calls: number;

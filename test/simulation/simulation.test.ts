@@ -1,11 +1,12 @@
 import {expect} from 'chai';
 
+import {sweepOfSeeds} from '../support/sweeps.js';
 import {planOf} from './plan.js';
 import {simulate} from './simulate.js';
 import {simulateSeeds, type Failure} from './simulate-seeds.js';
 
 const FIRST = Number(process.env['SEED'] ?? 1);
-const COUNT = process.env['SEED'] === undefined ? Number(process.env['SEEDS'] ?? 10) : 1;
+const COUNT = process.env['SEED'] === undefined ? sweepOfSeeds(30) : 1;
 
 /** Returns the violations and the history of a failure. */
 const textOf = ({seed, violations, history}: Failure): string =>

@@ -9,6 +9,10 @@ export const sweep = <Case>(
   isInSample: (each: Case, index: number) => boolean,
 ): readonly Case[] => (areWhole ? cases : cases.filter(isInSample));
 
+/** Returns how many seeds this run has to test: as many as `SEEDS` says, or a third in a sample. */
+export const sweepOfSeeds = (count: number): number =>
+  Number(process.env['SEEDS'] ?? (areWhole ? count : Math.ceil(count / 3)));
+
 /** The other clients share their adapters with these clients. */
 const SAMPLE_OF_CLIENTS = new Set(['ioredis 6', 'redis 6', '@upstash/redis']);
 

@@ -7,6 +7,7 @@ import {LeaderElection} from 'holdfast/election';
 import {MemoryRedis} from 'holdfast/testing';
 
 import {at} from '../support/nodes.js';
+import {sweep} from '../support/sweeps.js';
 import {CALLS} from './calls.js';
 import {afterEarlierTrouble, afterTroubleCalled, allCells, testCell, type Cell} from './cell.js';
 import type {NamedNumbers} from './support/numbers.js';
@@ -40,7 +41,7 @@ function methodsOf(object: object): readonly string[] {
     .map(([name]) => name);
 }
 
-/** Returns a few cells for each row and for each column, spread over the table. */
+/** Returns one or two cells for each row and for each column, spread over the table. */
 function sample(): readonly Cell[] {
   const cells = allCells();
   const rows = Object.keys(CALLS).map((name) => cells.filter(({callName}) => callName === name));
@@ -49,7 +50,9 @@ function sample(): readonly Cell[] {
   );
   // The step is a prime, so that neighbouring rows and columns get different cells.
   const chosen = [...rows, ...columns].flatMap((line, index) =>
-    [0, 1].map((turn) => at(line, (37 * (2 * index + turn)) % line.length)),
+    sweep([0, 1], (turn) => turn === 0).map((turn) =>
+      at(line, (37 * (2 * index + turn)) % line.length),
+    ),
   );
   return [...new Set(chosen)];
 }

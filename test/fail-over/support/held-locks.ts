@@ -8,7 +8,10 @@ import {newName} from '../../support/names.js';
 import {at} from '../../support/nodes.js';
 import {haveReplicated} from '../../support/servers/start-replicated.js';
 import {startSentinel} from '../../support/servers/start-sentinel.js';
+import {sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
+
+const LIBRARIES = sweepOfClients(connecting);
 
 const SILENCE_MS = 5000;
 
@@ -27,7 +30,7 @@ export async function expectLocksSurvive(ttlMs: number): Promise<void> {
     masters: [],
     stop: async () => {},
   } as const;
-  const clients = await Promise.all(connecting.map((library) => library.open(place)));
+  const clients = await Promise.all(LIBRARIES.map((library) => library.open(place)));
   const lockers = clients.map(({client}) => new Locker(client, {ttlMs, replicas: 1}));
   const names = lockers.map(() => newName());
   const locks = await Promise.all(lockers.map((locker, index) => locker.acquire(at(names, index))));
@@ -50,7 +53,7 @@ export async function expectLocksSurvive(ttlMs: number): Promise<void> {
     for (const [index, name] of names.entries()) {
       if ((await rival.tryAcquire(name)) === undefined) continue;
       const state = at(locks, index).isHeld ? 'still held' : 'lost before';
-      taken.push(`${at(connecting, index).name}: ${state}`);
+      taken.push(`${at(LIBRARIES, index).name}: ${state}`);
     }
     return performance.now() - startedAt > 1.5 * ttlMs;
   }, 3 * ttlMs);
