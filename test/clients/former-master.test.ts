@@ -12,11 +12,13 @@ import {startProxy} from '../support/servers/proxy.js';
 import {startCluster} from '../support/servers/start-cluster.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {haveReplicated} from '../support/servers/start-replicated.js';
+import {slotOf} from '../support/slot-of.js';
 import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {connecting} from './support/clients.js';
 import {closing} from './support/closing.js';
 import {nodeRedisPackages} from './support/packages.js';
+import {placeOf} from './support/place.js';
 import {ProxiedCluster, TAGS} from './support/proxied-cluster.js';
 
 describe('a former master of a Cluster', () => {
@@ -102,6 +104,31 @@ describe('a former master of a Cluster', () => {
       await until(async () => (await admin.call('CLUSTER', 'RESET')) === 'OK');
 
       expect(await own.send('GET', ['order'])).to.equal('paid');
+    });
+  }
+});
+
+describe('a hash slot that has had no master for a while', () => {
+  before(ownServersOnly);
+
+  for (const library of sweepOfClients(connecting).filter(({name}) => name.startsWith('redis'))) {
+    it(`is found at its new master by a stand-in, with ${library.name}`, async () => {
+      await using cluster = await startCluster(['--cluster-require-full-coverage', 'no']);
+      const admins = cluster.nodes.map(({url}) => new Redis(url));
+      const [key] = TAGS;
+      const {client, close} = await library.open(placeOf(cluster));
+      const own = clientOf(client).replace?.('silent', key, () => {}) ?? expect.fail();
+      using _ = closing(() => [admins.map((admin) => admin.disconnect()), own.close(), close()]);
+      await own.ready;
+
+      // The master of the slot comes first, because it would tell the others of the slot again.
+      for (const admin of admins) await admin.call('CLUSTER', 'DELSLOTS', slotOf(key));
+      const error = await rejectionOf(own.send('GET', [key]));
+      const nextId = await at(admins, 1).cluster('MYID');
+      for (const admin of admins) await admin.cluster('SETSLOT', slotOf(key), 'NODE', nextId);
+
+      expect(await own.send('GET', [key])).to.equal(null);
+      expect(String(error)).to.include('CLUSTERDOWN Hash slot not served');
     });
   }
 });
