@@ -123,12 +123,16 @@ describe('a hash slot that has had no master for a while', () => {
 
       // The master of the slot comes first, because it would tell the others of the slot again.
       for (const admin of admins) await admin.call('CLUSTER', 'DELSLOTS', slotOf(key));
+      // A command for another master, which uses the same Cluster client of our own, must go on.
+      const blocked = own.send('BLPOP', [TAGS[2], '0']);
       const error = await rejectionOf(own.send('GET', [key]));
+      await at(admins, 2).rpush(TAGS[2], 'item');
+      expect(await blocked).to.deep.equal([TAGS[2], 'item']);
       const nextId = await at(admins, 1).cluster('MYID');
       for (const admin of admins) await admin.cluster('SETSLOT', slotOf(key), 'NODE', nextId);
 
-      expect(await own.send('GET', [key])).to.equal(null);
-      expect(String(error)).to.include('CLUSTERDOWN Hash slot not served');
+      await until(async () => (await own.send('GET', [key])) === null);
+      expect(String(error)).to.match(/has no master|Hash slot not served/);
     });
   }
 });

@@ -69,25 +69,14 @@ export class ClusterReplacement implements Replacement {
 
   async send(command: string, args: string[]): Promise<unknown> {
     const master = this.#access.masterOf(firstKeyOf(command, args) ?? this.#key);
-    let refusal: unknown;
     if (this.#direct !== undefined && master?.id === this.#master?.id) {
       try {
         return await this.#direct.send(command, args);
       } catch (error) {
         if (!KEY_IS_ELSEWHERE.test(messageOf(error))) throw error;
-        refusal = error;
       }
     }
-
-    const follower = await this.#connectFollower();
-    try {
-      return await follower.send(command, args);
-    } catch (error) {
-      if (!(error instanceof TypeError)) throw error;
-      // The package redis throws this for a slot without a master, and never looks for one again.
-      if (follower === this.#follower) this.#closeFollower();
-      throw refusal ?? error;
-    }
+    return (await this.#connectFollower()).send(command, args);
   }
 
   /** A script follows its key to the present master, where `INFO` would go to any server. */
