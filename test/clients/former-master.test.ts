@@ -134,5 +134,23 @@ describe('a hash slot that has had no master for a while', () => {
       await until(async () => (await own.send('GET', [key])) === null);
       expect(String(error)).to.match(/has no master|Hash slot not served/);
     });
+
+    it(`makes a stand-in ask no removed server for the masters, with ${library.name}`, async () => {
+      await using cluster = await startCluster(['--cluster-require-full-coverage', 'no']);
+      const admins = cluster.nodes.map(({url}) => new Redis(url));
+      const [first, healthy, key] = TAGS;
+      const {client, close} = await library.open(placeOf(cluster));
+      const own = clientOf(client).replace?.('silent', key, () => {}) ?? expect.fail();
+      using _ = closing(() => [admins.map((admin) => admin.disconnect()), own.close(), close()]);
+      await own.ready;
+      for (const admin of admins.toReversed()) await admin.call('CLUSTER', 'DELSLOTS', slotOf(key));
+      await own.send('GET', [first]);
+      await at(admins, 0).call('CLUSTER', 'RESET');
+
+      for (let count = 0; count < 20; count += 1) {
+        await rejectionOf(own.send('GET', [key]));
+        expect(await own.send('GET', [healthy])).to.equal(null);
+      }
+    });
   }
 });
