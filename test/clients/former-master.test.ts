@@ -135,7 +135,7 @@ describe('a hash slot that has had no master for a while', () => {
       expect(String(error)).to.match(/has no master|Hash slot not served/);
     });
 
-    it(`makes a stand-in ask no removed server for the masters, with ${library.name}`, async () => {
+    it(`does not disturb the other slots of a stand-in beside a removed server, with ${library.name}`, async () => {
       await using cluster = await startCluster(['--cluster-require-full-coverage', 'no']);
       const admins = cluster.nodes.map(({url}) => new Redis(url));
       const [first, healthy, key] = TAGS;
