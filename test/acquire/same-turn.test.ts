@@ -6,11 +6,24 @@ import {rejectionOf} from '../support/rejection.js';
 import {MemoryNodes} from '../support/memory-nodes.js';
 import {lockersOn} from '../support/lockers.js';
 import {newName} from '../support/names.js';
-import {fenceKeyOf, keyOf, queueKeyOf} from '../support/nodes.js';
+import {at, fenceKeyOf, keyOf, queueKeyOf} from '../support/nodes.js';
+import {callsOf} from '../support/stats.js';
 import {oneNode} from '../support/topologies.js';
+import {until} from '../support/until.js';
 
 describe('calls of one turn of the event loop', () => {
   const lockers = lockersOn(oneNode);
+
+  // A locker sends batches only after its first calls have shown that there is no proxy.
+  before(() =>
+    until(async () => {
+      const redis = at(lockers.topology.direct, 0);
+      const [before = 0] = await callsOf(redis, 'evalsha');
+      await Promise.all([newName(), newName()].map((name) => lockers.one.using(name, () => {})));
+      // One script acquires both locks, and one releases them.
+      return (await callsOf(redis, 'evalsha'))[0] === before + 2;
+    }),
+  );
 
   /** Lets 12 callers of this process try for a permit each, and returns how many get one. */
   async function permitsOf(name: string, permits: number): Promise<number> {
@@ -69,8 +82,6 @@ describe('calls of one turn of the event loop', () => {
     const [used, far] = [newName(), 2 ** 52];
     await direct[0]?.set(fenceKeyOf(used), far, 'PX', 5000);
     const names = [newName(), newName(), used, newName(), newName()];
-    // A locker sends batches only after its first calls have shown that there is no proxy.
-    await Promise.all([newName(), newName()].map((name) => lockers.one.using(name, () => {})));
 
     const fences = await Promise.all(
       names.map((name) => lockers.one.using(name, ({fence}) => fence)),
