@@ -1,0 +1,36 @@
+import {expect} from 'chai';
+import {Locker} from 'holdfast';
+
+import {connecting} from '../clients/support/clients.js';
+import {closing} from '../clients/support/closing.js';
+import {ProxiedCluster, TAGS} from '../clients/support/proxied-cluster.js';
+import {concurrentTests} from '../support/concurrent-tests.js';
+import {ownServersOnly} from '../support/servers/own-servers-only.js';
+
+const ROUND_TRIP_MS = 800;
+
+describe('list, on a distant Cluster,', () => {
+  const together = concurrentTests();
+
+  before(ownServersOnly);
+
+  for (const library of connecting.filter(({name}) => ['ioredis 6', 'redis 6'].includes(name))) {
+    together(`needs a \`nodeTimeoutMs\` of only one round trip, with ${library.name}`, async () => {
+      await using cluster = await ProxiedCluster.start();
+      const holder = await cluster.usedLocker(library, cluster.direct);
+      await holder.acquire(TAGS[0]);
+      const {client, close} = await library.open(cluster.place);
+      using _ = closing(close);
+      await using locker = new Locker(client, {nodeTimeoutMs: 1.9 * ROUND_TRIP_MS});
+      // Opens the connections and loads the scripts, which would take further round trips.
+      for (const tag of TAGS) await locker.inspect(tag);
+      for await (const _info of locker.list());
+      for (const proxy of cluster.proxies) proxy.delay(ROUND_TRIP_MS, 'toClient');
+
+      const names: string[] = [];
+      for await (const {resource} of locker.list()) names.push(resource);
+
+      expect(names).to.deep.equal([TAGS[0]]);
+    });
+  }
+});
