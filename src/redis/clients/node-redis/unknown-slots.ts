@@ -1,6 +1,7 @@
-// If a hash slot had no master when a Cluster client read the slots, the package throws a `TypeError`
-// for its keys, and never reads the slots again for that reason. Making the client do so, or
-// replacing it, could break its working connections. So a second client takes only those keys.
+// If a hash slot had no master when a Cluster client read the slots, the package throws a
+// `TypeError` for its keys, and never reads the slots again for that reason. Making the client do
+// so, or replacing it, could break its working connections. So a second client takes only those
+// keys.
 
 import type {OwnCluster} from '../shared/cluster-scanners.js';
 

@@ -15,8 +15,9 @@ import {firstKeyOf} from './key-arguments.js';
 import {reachMasterOf, roleOf} from './role.js';
 
 /**
- * After these replies a command was not executed, and another server has its key. The last one comes
- * from a server that was removed from the Cluster, which does not know where its keys have gone.
+ * After these replies a command was not executed, and another server has its key. The last one
+ * comes from a server that was removed from the Cluster, which does not know where its keys have
+ * gone.
  */
 const KEY_IS_ELSEWHERE = /^(?:MOVED|ASK|CLUSTERDOWN Hash slot not served)\b/;
 
@@ -33,7 +34,9 @@ const INFO_SCRIPT = "return redis.call('INFO', ARGV[1])";
 
 /** What the adapter of a Cluster client provides. */
 export interface ClusterAccess {
-  /** Returns undefined if the application's client knows no master, or cannot learn of a new one. */
+  /**
+   * Returns undefined if the application's client knows no master, or cannot learn of a new one.
+   */
   readonly masterOf: (key: string) => Master | undefined;
   /** Opens a Cluster client of our own, and calls `onProgress` at each step of its login. */
   readonly openCluster: (onProgress: () => void) => OwnCluster;
@@ -47,7 +50,9 @@ export class ClusterReplacement implements Replacement {
   readonly #key: string;
   readonly #master: Master | undefined;
   readonly #scanners = new ClusterScanners(() => this.#openCluster());
-  /** Undefined if the master is unknown or has a successor. The follower then takes all commands. */
+  /**
+   * Undefined if the master is unknown or has a successor. The follower then takes all commands.
+   */
   #direct: OwnConnection | undefined;
   #follower: OwnCluster | undefined;
   #isClosed = false;
@@ -128,13 +133,16 @@ export class ClusterReplacement implements Replacement {
     }
   }
 
-  /** A follower that waits for a master which hangs never learns of a successor, so it is replaced. */
+  /**
+   * A follower that waits for a master which hangs never learns of a successor, so it is replaced.
+   */
   async #reachWithFollower(): Promise<void> {
     // The wait grows, because the master can be farther away than the start-up node.
     for (let leastMs = SILENT_MASTER_MS; ; leastMs *= 2) {
       const openedAt = performance.now();
       const follower = await this.#connectFollower();
-      // The login at the master takes about as long as the first one, which matters if both are far.
+      // The login at the master takes about as long as the first one, which matters if both are
+      // far.
       const waitMs = Math.max(leastMs, 2 * (performance.now() - openedAt));
       const reaching = reachMasterOf(follower, this.#key);
       const isSilent = await within(waitMs, Promise.allSettled([reaching])).then(
