@@ -6,6 +6,7 @@ import {closing} from '../clients/support/closing.js';
 import {ProxiedCluster, TAGS} from '../clients/support/proxied-cluster.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
+import {namesOf} from './support/listed.js';
 
 const ROUND_TRIP_MS = 800;
 
@@ -24,13 +25,10 @@ describe('list, on a distant Cluster,', () => {
       await using locker = new Locker(client, {nodeTimeoutMs: 1.9 * ROUND_TRIP_MS});
       // Opens the connections and loads the scripts, which would take further round trips.
       for (const tag of TAGS) await locker.inspect(tag);
-      for await (const _info of locker.list());
+      await namesOf(locker);
       for (const proxy of cluster.proxies) proxy.delay(ROUND_TRIP_MS, 'toClient');
 
-      const names: string[] = [];
-      for await (const {resource} of locker.list()) names.push(resource);
-
-      expect(names).to.deep.equal([TAGS[0]]);
+      expect(await namesOf(locker)).to.deep.equal([TAGS[0]]);
     });
   }
 });
