@@ -62,6 +62,10 @@ export class VirtualServer {
     this.memory = new MemoryRedis({clock});
   }
 
+  get connections(): number {
+    return this.#peers.size;
+  }
+
   /** Ends the process of the server: connections break, and new ones are refused. */
   stop(): void {
     this.#isListening = false;
