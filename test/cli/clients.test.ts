@@ -2,7 +2,7 @@ import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 import {once} from 'node:events';
-import {mkdir, rename, writeFile} from 'node:fs/promises';
+import {mkdir, writeFile} from 'node:fs/promises';
 import {createServer, type AddressInfo} from 'node:net';
 import {join} from 'node:path';
 
@@ -15,33 +15,30 @@ import {startRedis} from '../support/servers/start-redis.js';
 import {startSentinel, type SentinelGroup} from '../support/servers/start-sentinel.js';
 import {until} from '../support/until.js';
 import {callMain, COMMAND, type Outcome} from './support/call-main.js';
-import {copyBeside, holdfast, type Copy} from './support/holdfast.js';
+import {copiesWithEachClient, PACKAGES as ALL_PACKAGES} from './support/each-client.js';
+import {copyBeside, holdfast} from './support/holdfast.js';
 
-const PACKAGES = ['ioredis', 'redis', 'iovalkey'];
+/** Version 5 of redis lacks some of what these tests use, so it has a test of its own. */
+const PACKAGES = ALL_PACKAGES.filter((name) => name !== 'redis5');
 
 describe('the command line', function () {
   this.timeout(30_000);
 
   let group: SentinelGroup;
-  let copies: readonly Copy[] = [];
 
   before(ownServersOnly);
 
+  const copyWith = copiesWithEachClient();
+
   before(async () => {
     group = await startSentinel();
-    copies = await Promise.all(PACKAGES.map((name) => copyBeside(name)));
-    // Loading a package blocks this process, for seconds on a busy machine. In a test, that would
-    // make the requests of the other packages time out.
-    for (const copy of copies) await callMain([group.master.url], ['list'], copy);
   });
 
-  after(async () => {
-    await Promise.all([group?.stop(), ...copies.map((copy) => copy[Symbol.asyncDispose]())]);
-  });
+  after(() => group?.stop());
 
   /** Runs a command line with each package, and resolves to what it did. */
   const runAll = (urls: readonly string[], args: readonly string[]): Promise<readonly Outcome[]> =>
-    Promise.all(copies.map((copy) => callMain(urls, args, copy)));
+    Promise.all(PACKAGES.map((name) => callMain(urls, args, copyWith(name))));
 
   async function expectToRun(urls: readonly string[], ...options: string[]): Promise<void> {
     const all = await runAll(urls, ['run', newName(), '--shared', ...options, '--', ...COMMAND]);
@@ -76,7 +73,7 @@ describe('the command line', function () {
       const {urls} = (await oneNode.get()).place;
       const args = ['run', newName(), '--shared', '--', 'echo', 'ran'];
 
-      const all = copies.map(({folder}) => holdfast(urls, args, {}, folder));
+      const all = PACKAGES.map((name) => holdfast(urls, args, {}, copyWith(name).folder));
 
       for (const one of all) {
         expect([await one.ended, one.stdout, one.stderr]).to.deep.equal([0, 'ran\n', '']);
@@ -217,15 +214,18 @@ describe('the command line', function () {
     });
   });
 
-  it('refuses a `keyPrefix` with a version of redis that would ignore it', async () => {
-    await using copy = await copyBeside('redis5');
-    await rename(join(copy.folder, 'node_modules/redis5'), join(copy.folder, 'node_modules/redis'));
+  if (ALL_PACKAGES.includes('redis5')) {
+    it('refuses a `keyPrefix` with a version of redis that would ignore it', async () => {
+      const one = await callMain(
+        [`${group.master.url}?keyPrefix=shop:`],
+        ['who', 'x'],
+        copyWith('redis5'),
+      );
 
-    const one = await callMain([`${group.master.url}?keyPrefix=shop:`], ['who', 'x'], copy);
-
-    expect(one.code).to.equal(64);
-    expect(one.stderr).to.contain('Install ioredis, or redis 6.1 or later');
-  });
+      expect(one.code).to.equal(64);
+      expect(one.stderr).to.contain('Install ioredis, or redis 6.1 or later');
+    });
+  }
 
   it('names the packages to choose from when none is installed', async () => {
     await using copy = await copyBeside();

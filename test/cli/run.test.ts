@@ -7,6 +7,7 @@ import {once} from 'node:events';
 import {isRunning, isStopped} from '../support/is-running.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
+import {sweep} from '../support/sweeps.js';
 import {layouts, oneNode} from '../support/topologies.js';
 import {findRedis} from '../support/servers/find-redis.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
@@ -254,24 +255,18 @@ describe('holdfast run', function () {
       expect(await isLocked(name)).to.equal(false);
     });
 
-    it('while the command runs: forwards it, and releases the lock', async () => {
-      const codes = {SIGINT: 130, SIGTERM: 143, SIGHUP: 129, SIGUSR1: 138};
-      const name = newName();
-      const running = await Promise.all(
-        Object.keys(codes).map((signal) => runOn([`${name}:${signal}`])),
-      );
+    const codes = {SIGINT: 130, SIGTERM: 143, SIGHUP: 129, SIGUSR1: 138};
+    for (const [signal, code] of sweep(Object.entries(codes), ([each]) => each === 'SIGTERM')) {
+      it(`while the command runs: forwards ${signal}, and releases the lock`, async () => {
+        const name = newName();
+        const one = await runOn([name]);
 
-      for (const [index, signal] of Object.keys(codes).entries()) {
-        at(running, index).child.kill(signal as NodeJS.Signals);
-      }
+        one.child.kill(signal as NodeJS.Signals);
 
-      expect(await Promise.all(running.map(({ended}) => ended))).to.deep.equal(
-        Object.values(codes),
-      );
-      for (const signal of Object.keys(codes)) {
-        expect(await isLocked(`${name}:${signal}`)).to.equal(false);
-      }
-    });
+        expect(await one.ended).to.equal(code);
+        expect(await isLocked(name)).to.equal(false);
+      });
+    }
 
     it('without a terminal, while the command runs in the foreground: forwards it', async () => {
       const name = newName();

@@ -14,6 +14,7 @@ import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
+import {sweepOfClients} from '../support/sweeps.js';
 import {cluster} from '../support/topologies.js';
 import {until} from '../support/until.js';
 import {closing} from './support/closing.js';
@@ -37,7 +38,7 @@ describe('the commands of the application on the client of a locker', () => {
     await server?.stop();
   });
 
-  for (const {title, Redis: Client} of ioredisPackages) {
+  for (const {title, Redis: Client} of sweepOfClients(ioredisPackages)) {
     together(
       `run once, and keep their WATCH, while the connection is silent, with ${title}`,
       async () => {
@@ -84,7 +85,7 @@ describe('the commands of the application on the client of a locker', () => {
 
   const withTimeout: Readonly<Record<string, (url: string) => Promise<Impatient>>> = {
     ...Object.fromEntries(
-      ioredisPackages.map(({title, Redis: Client}) => [
+      sweepOfClients(ioredisPackages).map(({title, Redis: Client}) => [
         title,
         async (url: string) => {
           const client = new Client(url, {enableAutoPipelining: true});

@@ -6,6 +6,7 @@ import {createClient} from 'redis';
 import {startClusterGroup, startServerGroup} from '../fail-over/support/group.js';
 import {newName} from '../support/names.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
+import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {closing} from './support/closing.js';
 import {ioredisPackages} from './support/packages.js';
@@ -43,7 +44,7 @@ describe('a locker with `replicas` on a Cluster whose password has changed', () 
       ),
     );
 
-  for (const {title, Cluster} of ioredisPackages) {
+  for (const {title, Cluster} of sweepOfClients(ioredisPackages)) {
     for (const place of ['`redisOptions`', 'the client of each server']) {
       it(`logs in with the new password from ${place}, with ${title}`, async () => {
         const username = newName();

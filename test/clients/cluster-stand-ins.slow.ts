@@ -5,6 +5,7 @@ import {Redis} from 'ioredis';
 import {setTimeout as pass} from 'node:timers/promises';
 
 import {startClusterGroup} from '../fail-over/support/group.js';
+import {namesOf} from '../inspect/support/listed.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {at} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
@@ -17,12 +18,6 @@ import {atLeastOne} from './support/place.js';
 import {ProxiedCluster, TAGS} from './support/proxied-cluster.js';
 
 const [FIRST, , THIRD] = TAGS;
-
-async function namesOf(locker: Locker): Promise<string[]> {
-  const names = [];
-  for await (const {resource} of locker.list()) names.push(resource);
-  return names;
-}
 
 /** docs/limits.md says that these versions need start-up nodes that do not hang. */
 const needsStartUpNodes = ({name}: Library): boolean =>

@@ -25,7 +25,7 @@ interface Reconnecting extends Disposable {
 }
 
 const clients: readonly (readonly [string, Open])[] = [
-  ...ioredisPackages.map(({title, Redis: Client}): [string, Open] => [
+  ...sweepOfClients(ioredisPackages).map(({title, Redis: Client}): [string, Open] => [
     title,
     async (url, pauseMs) => {
       const client = new Client(url, {retryStrategy: (times) => (times > 2 ? null : pauseMs)});

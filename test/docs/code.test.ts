@@ -4,6 +4,7 @@ import {promisify} from 'node:util';
 
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedisNodes} from '../support/servers/start-redis-nodes.js';
+import {sweep} from '../support/sweeps.js';
 import {codeBlocks, printedBy} from './support/code-blocks.js';
 import {compilePages, environmentOf, installedCopyOf, NODES} from './support/compiled-pages.js';
 
@@ -30,7 +31,8 @@ describe('the code in the pages', () => {
     expect(codeBlocks.some(({place, isRun}) => isRun && place.startsWith('README.md'))).to.be.true;
   });
 
-  for (const block of codeBlocks.filter(({isRun}) => isRun)) {
+  const programs = codeBlocks.filter(({isRun}) => isRun);
+  for (const block of sweep(programs, ({place}) => place.startsWith('README.md'))) {
     it(`runs and prints what its comments say: ${block.place}`, async () => {
       const file = files + block.file.replace(/ts$/, 'js');
 

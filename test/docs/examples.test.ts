@@ -5,6 +5,7 @@ import {promisify} from 'node:util';
 
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
+import {sweep} from '../support/sweeps.js';
 import {ROOT} from './support/pages.js';
 
 const run = promisify(execFile);
@@ -25,6 +26,8 @@ const EXAMPLES: Readonly<Record<string, readonly RegExp[]>> = {
   'refresh-token': [/20 requests in 4 processes got: token 1\n/, /refreshed once\n/],
 };
 
+const SWEPT = sweep(Object.entries(EXAMPLES), (_, index) => index % 4 === 2);
+
 // Files that examples share.
 const PARTS = ['redis'];
 
@@ -39,7 +42,7 @@ describe('the examples', function () {
     redis = await startRedis();
     const env = {...process.env, REDIS_URL: redis.url};
     outputs = new Map(
-      Object.keys(EXAMPLES).map((name) => {
+      SWEPT.map(([name]) => {
         const output = run(process.execPath, [`${FOLDER}${name}.js`], {env});
         // Its test reports it.
         output.catch(() => {});
@@ -56,7 +59,7 @@ describe('the examples', function () {
     expect(files).to.have.members([...Object.keys(EXAMPLES), ...PARTS]);
   });
 
-  for (const [name, expected] of Object.entries(EXAMPLES)) {
+  for (const [name, expected] of SWEPT) {
     it(`do what they say: ${name}`, async () => {
       const {stdout = ''} = (await outputs.get(name)) ?? {};
 

@@ -3,6 +3,7 @@ import {Redis} from 'ioredis';
 
 import {Project} from '../package/support/project.js';
 import {startRedis} from '../support/servers/start-redis.js';
+import {sweep} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {codeBlocks} from './support/code-blocks.js';
 import {read} from './support/pages.js';
@@ -96,6 +97,8 @@ const STEPS: Readonly<Record<string, Step>> = {
   },
 };
 
+const SWEPT = sweep(Object.entries(STEPS), (_, index) => index % 4 === 0);
+
 // The files are run unchanged, in a project that has installed the packed package.
 describe(`the tutorial, on Node.js ${process.versions.node},`, function () {
   this.timeout(120_000);
@@ -120,7 +123,7 @@ describe(`the tutorial, on Node.js ${process.versions.node},`, function () {
     const blocks = codeBlocks.filter(({place}) => place.startsWith(PAGE));
     project = await Project.create();
     await project.write(Object.fromEntries(blocks.map(({file, code}) => [file, code])));
-    outcomes = new Map(Object.entries(STEPS).map(([title, step]) => [title, follow(step)]));
+    outcomes = new Map(SWEPT.map(([title, step]) => [title, follow(step)]));
     // Each test reports the failure of its step.
     for (const outcome of outcomes.values()) outcome.catch(() => {});
   });
@@ -130,5 +133,5 @@ describe(`the tutorial, on Node.js ${process.versions.node},`, function () {
     await project[Symbol.asyncDispose]();
   });
 
-  for (const title of Object.keys(STEPS)) it(title, () => outcomes.get(title));
+  for (const [title] of SWEPT) it(title, () => outcomes.get(title));
 });

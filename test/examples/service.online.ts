@@ -5,7 +5,7 @@ import {connect} from 'node:net';
 import {isListening} from '../docs/support/programs.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {until} from '../support/until.js';
-import {Example} from './support/example.js';
+import {installedExample} from './support/installed-example.js';
 import {LEADS, ServiceDeployment, type Instance} from './support/service-deployment.js';
 
 const reportTimesOf = ({npm}: Instance): readonly string[] =>
@@ -17,19 +17,13 @@ const mailsOf = ({npm}: Instance): readonly string[] =>
 describe('the example of a whole service', function () {
   this.timeout(180_000);
 
-  let example: Example;
-
   // The service has fixed names for its keys, and leaves its data in Redis.
   before(ownServersOnly);
 
-  before(async () => {
-    example = await Example.install('service');
-  });
-
-  after(() => example?.[Symbol.asyncDispose]());
+  const example = installedExample('service');
 
   it('charges an invoice once, and sends its receipt from the leader', async () => {
-    await using deployment = await ServiceDeployment.create(example);
+    await using deployment = await ServiceDeployment.create(example());
     const [leader, standby] = await deployment.startTwo();
 
     expect(await standby.request('/invoices/42/remind')).to.equal('200 reminded');
@@ -48,7 +42,7 @@ describe('the example of a whole service', function () {
   });
 
   it('refuses bad requests, and leaves an invoice open if its charge fails', async () => {
-    await using deployment = await ServiceDeployment.create(example);
+    await using deployment = await ServiceDeployment.create(example());
     const service = await deployment.start();
 
     for (const path of ['/', '/invoices/042/pay', '/invoices/%/pay', '/invoices/42/cancel']) {
@@ -63,7 +57,7 @@ describe('the example of a whole service', function () {
   });
 
   it('runs each cron job in only one process', async () => {
-    await using deployment = await ServiceDeployment.create(example);
+    await using deployment = await ServiceDeployment.create(example());
     const both = await deployment.startTwo({REPORT_SCHEDULE: '* * * * * *'});
     const times = (): readonly string[] => both.flatMap((each) => reportTimesOf(each));
     const earlier = times().length;
@@ -78,7 +72,7 @@ describe('the example of a whole service', function () {
   });
 
   it('finishes its work on SIGTERM, and leaves the rest to the other process', async () => {
-    await using deployment = await ServiceDeployment.create(example);
+    await using deployment = await ServiceDeployment.create(example());
     const [old, next] = await deployment.startTwo();
     const running = old.request('/invoices/42/pay');
     const charge = await deployment.charge(1);
@@ -108,7 +102,7 @@ describe('the example of a whole service', function () {
   });
 
   it('finishes a payment whose client has left, and releases all locks, on Ctrl+C', async () => {
-    await using deployment = await ServiceDeployment.create(example);
+    await using deployment = await ServiceDeployment.create(example());
     const service = await deployment.start();
     await service.npm.printed(LEADS);
     // A connection that was opened in advance must not delay the shutdown.
@@ -135,6 +129,6 @@ describe('the example of a whole service', function () {
   });
 
   it('passes its own unit tests', async () => {
-    expect(await example.run(['test'])).to.match(/ pass 3$/m);
+    expect(await example().run(['test'])).to.match(/ pass 3$/m);
   });
 });

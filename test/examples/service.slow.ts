@@ -3,7 +3,7 @@ import {once} from 'node:events';
 import {connect} from 'node:net';
 
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
-import {Example} from './support/example.js';
+import {installedExample} from './support/installed-example.js';
 import {LEADS, ServiceDeployment} from './support/service-deployment.js';
 
 /** The log then has no line about a report, whenever the test runs. */
@@ -12,18 +12,12 @@ const NO_REPORTS = {REPORT_SCHEDULE: `0 0 1 ${((new Date().getMonth() + 6) % 12)
 describe('the example of a whole service, in trouble,', function () {
   this.timeout(180_000);
 
-  let example: Example;
-
   before(ownServersOnly);
 
-  before(async () => {
-    example = await Example.install('service');
-  });
-
-  after(() => example?.[Symbol.asyncDispose]());
+  const example = installedExample('service');
 
   it('goes on in the other process when one is killed during a payment', async () => {
-    await using deployment = await ServiceDeployment.create(example);
+    await using deployment = await ServiceDeployment.create(example());
     const [killed, other] = await deployment.startTwo();
     const broken = killed.request('/invoices/42/pay').catch(() => 'no reply');
     await deployment.charge(1);
@@ -43,7 +37,7 @@ describe('the example of a whole service, in trouble,', function () {
   });
 
   it('replies 409 while an invoice is busy, and gives up a charge that hangs', async () => {
-    await using deployment = await ServiceDeployment.create(example);
+    await using deployment = await ServiceDeployment.create(example());
     const service = await deployment.start();
     const hanging = service.request('/invoices/42/pay');
     await deployment.charge(1);
@@ -55,7 +49,7 @@ describe('the example of a whole service, in trouble,', function () {
   });
 
   it('replies 503 with a short log while Redis is down, and recovers by itself', async () => {
-    await using deployment = await ServiceDeployment.create(example);
+    await using deployment = await ServiceDeployment.create(example());
     const service = await deployment.start(NO_REPORTS);
     await service.npm.printed(LEADS);
     const running = service.request('/invoices/42/pay');
@@ -80,7 +74,7 @@ describe('the example of a whole service, in trouble,', function () {
   });
 
   it('stops on SIGTERM although a client stalls in the middle of its request', async () => {
-    await using deployment = await ServiceDeployment.create(example);
+    await using deployment = await ServiceDeployment.create(example());
     const service = await deployment.start();
     await service.npm.printed(LEADS);
     const stalled = connect(service.port, '127.0.0.1').on('error', () => {});
@@ -96,7 +90,7 @@ describe('the example of a whole service, in trouble,', function () {
   });
 
   it('exits with an error if Redis refuses the election for good', async () => {
-    await using deployment = await ServiceDeployment.create(example);
+    await using deployment = await ServiceDeployment.create(example());
     await deployment.redis.call('ACL', 'SETUSER', 'default', '-@scripting');
 
     const service = await deployment.start();
@@ -111,7 +105,7 @@ describe('the example of a whole service, in trouble,', function () {
     ['pause', 'hangs'],
   ] as const) {
     it(`stops on SIGTERM while Redis ${state}`, async () => {
-      await using deployment = await ServiceDeployment.create(example);
+      await using deployment = await ServiceDeployment.create(example());
       const service = await deployment.start();
       const running = service.request('/invoices/42/pay');
       const charge = await deployment.charge(1);

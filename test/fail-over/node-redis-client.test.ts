@@ -8,7 +8,7 @@ import {setTimeout as pass} from 'node:timers/promises';
 import {nodeRedisPackages} from '../clients/support/packages.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
-import {sweepOfClients} from '../support/sweeps.js';
+import {sweep, sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {listeningLocker, startScene, untilBlocked} from './support/nat-scene.js';
 
@@ -66,11 +66,12 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
       expect(await scene.onOld.get('lock:order')).to.equal(lock.token);
     });
 
-    for (const [what, facts] of Object.entries({
+    const silentServers = Object.entries({
       'a replica that has long been down': {},
       'a replica that never answers `INFO`': {flags: 'slave'},
       'a former master that has long been down': {runid: 'known', 'role-reported': 'master'},
-    })) {
+    });
+    for (const [what, facts] of sweep(silentServers, (_, index) => index === 2)) {
       together(`is not held up by ${what}, with ${redis.title}`, async () => {
         await using scene = await startScene(redis);
         scene.listSilentServer(facts);

@@ -60,7 +60,7 @@ describe('a planned fail-over', () => {
   before(ownServersOnly);
 
   it('takes no replicated lock at a TTL of 5 s, the shortest that the manual allows', () =>
-    expectLocksSurvive(5000));
+    expectLocksSurvive(connecting, 5000));
 });
 
 describe('a client whose locker was closed in a fail-over, and that has missed the way back,', function () {

@@ -3,12 +3,14 @@ import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 import {once} from 'node:events';
 
+import {connecting} from '../clients/support/clients.js';
 import {SENTINEL_NAME} from '../clients/support/place.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startSentinel} from '../support/servers/start-sentinel.js';
+import {sweepOfClients} from '../support/sweeps.js';
 import {expectUnharmed, failOverUnderLoad} from './support/clients-under-load.js';
 import {expectLocksSurvive} from './support/held-locks.js';
 import {PlannedGroup} from './support/planned-group.js';
@@ -83,6 +85,6 @@ describe('a planned fail-over', () => {
   // and twice as long on a busy one. A third of the TTL may be gone when the fail-over begins.
   // planned.slow.ts has the shortest TTL that the manual allows.
   together('takes no lock with `replicas: 1` from its holder, whichever client that uses', () =>
-    expectLocksSurvive(8000),
+    expectLocksSurvive(sweepOfClients(connecting), 8000),
   );
 });

@@ -19,7 +19,7 @@ describe('further views of a client add no listeners to it', () => {
 
   after(() => server.stop());
 
-  for (const each of ioredisPackages) {
+  for (const each of sweepOfClients(ioredisPackages)) {
     it(`a \`Proxy\` around ${each.title}`, async () => {
       const client = new each.Redis(server.url);
       using _ = closing(() => client.disconnect());

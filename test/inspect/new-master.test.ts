@@ -11,12 +11,7 @@ import {startRedis} from '../support/servers/start-redis.js';
 import {slotOf} from '../support/slot-of.js';
 import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
-
-async function namesOf(locker: Locker): Promise<readonly string[]> {
-  const names = [];
-  for await (const {resource} of locker.list()) names.push(resource);
-  return names.toSorted();
-}
+import {namesOf} from './support/listed.js';
 
 describe('list, on a Cluster', () => {
   before(ownServersOnly);

@@ -2,16 +2,13 @@ import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 
-import {connecting} from '../../clients/support/clients.js';
+import type {Library} from '../../clients/support/clients.js';
 import {atLeastOne, SENTINEL_NAME} from '../../clients/support/place.js';
 import {newName} from '../../support/names.js';
 import {at} from '../../support/nodes.js';
 import {haveReplicated} from '../../support/servers/start-replicated.js';
 import {startSentinel} from '../../support/servers/start-sentinel.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
-
-const LIBRARIES = sweepOfClients(connecting);
 
 const SILENCE_MS = 5000;
 
@@ -22,7 +19,10 @@ const SILENCE_MS = 5000;
  * @param ttlMs must be below the ten seconds for which the old master goes on. A longer lock would
  *   survive even if its holder stayed on the old master.
  */
-export async function expectLocksSurvive(ttlMs: number): Promise<void> {
+export async function expectLocksSurvive(
+  libraries: readonly Library[],
+  ttlMs: number,
+): Promise<void> {
   await using group = await startSentinel(SENTINEL_NAME, SILENCE_MS, 2);
   const place = {
     topology: 'Sentinel',
@@ -30,7 +30,7 @@ export async function expectLocksSurvive(ttlMs: number): Promise<void> {
     masters: [],
     stop: async () => {},
   } as const;
-  const clients = await Promise.all(LIBRARIES.map((library) => library.open(place)));
+  const clients = await Promise.all(libraries.map((library) => library.open(place)));
   const lockers = clients.map(({client}) => new Locker(client, {ttlMs, replicas: 1}));
   const names = lockers.map(() => newName());
   const locks = await Promise.all(lockers.map((locker, index) => locker.acquire(at(names, index))));
@@ -53,7 +53,7 @@ export async function expectLocksSurvive(ttlMs: number): Promise<void> {
     for (const [index, name] of names.entries()) {
       if ((await rival.tryAcquire(name)) === undefined) continue;
       const state = at(locks, index).isHeld ? 'still held' : 'lost before';
-      taken.push(`${at(LIBRARIES, index).name}: ${state}`);
+      taken.push(`${at(libraries, index).name}: ${state}`);
     }
     return performance.now() - startedAt > 1.5 * ttlMs;
   }, 3 * ttlMs);
