@@ -59,3 +59,5 @@ jobs:
       - run: apt-get update && apt-get install --yes redis-server
       - run: npm ci
       - run: npm test
+        env:
+          SWEEPS: whole
