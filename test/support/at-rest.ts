@@ -9,7 +9,8 @@ export async function atRest(count: () => number | Promise<number>): Promise<num
     const now = await count();
     if (now !== last) [since, quietPolls] = [performance.now(), 0];
     last = now;
-    // Time alone would also pass while this process stalls.
+    // Time alone would also pass while this process stalls. Many more polls would not fit between
+    // two requests of a waiter.
     quietPolls += 1;
     return performance.now() - since > 100 && quietPolls > 3;
   });
