@@ -110,7 +110,9 @@ describe('a locker whose Redis is not there', () => {
     });
 
     expect(inspect(error)).to.include('ECONNREFUSED');
-    expect(inspect(error, {customInspect: false}).split('\n')).to.have.length.below(15);
+    // The number of Node.js's own frames depends on the phase of the event loop.
+    const lines = inspect(error, {customInspect: false}).split('\n');
+    expect(lines.filter((line) => !line.includes('node:internal'))).to.have.length.below(14);
   });
 });
 
