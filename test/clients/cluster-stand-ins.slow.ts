@@ -36,7 +36,8 @@ describe('a locker on a Cluster', function () {
         const {place} = cluster;
         const addresses = atLeastOne(place.addresses.slice(needsStartUpNodes(library) ? 1 : 0));
         const locker = await cluster.usedLocker(library, {...place, addresses});
-        const lock = await locker.acquire(`${THIRD}held`, {ttlMs: 6000});
+        // ioredis may look up the masters several times, and wait a second for the hanging one.
+        const lock = await locker.acquire(`${THIRD}held`, {ttlMs: 12_000});
         at(cluster.proxies, 0).hold();
         locker.using(FIRST, () => {}).catch(() => {});
         await pass(1500);
@@ -45,7 +46,7 @@ describe('a locker on a Cluster', function () {
         await locker.using(THIRD, () => {});
         // The connection of our own breaks too, and the next one must lead to the same master.
         at(cluster.proxies, 2).cut();
-        await pass(7000);
+        await pass(13_000);
 
         expect(lock.isHeld).to.equal(true);
       },
