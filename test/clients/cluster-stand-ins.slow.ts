@@ -37,16 +37,18 @@ describe('a locker on a Cluster', function () {
         const addresses = atLeastOne(place.addresses.slice(needsStartUpNodes(library) ? 1 : 0));
         const locker = await cluster.usedLocker(library, {...place, addresses});
         // ioredis may look up the masters several times, and wait a second for the hanging one.
-        const lock = await locker.acquire(`${THIRD}held`, {ttlMs: 12_000});
+        const ttlMs = library.name.startsWith('redis') ? 6000 : 12_000;
+        const lock = await locker.acquire(`${THIRD}held`, {ttlMs});
         at(cluster.proxies, 0).hold();
         locker.using(FIRST, () => {}).catch(() => {});
-        await pass(1500);
+        // The connection dies shortly before the first renewal.
+        await pass(ttlMs / 3 - 500);
 
         at(cluster.proxies, 2).forget();
         await locker.using(THIRD, () => {});
         // The connection of our own breaks too, and the next one must lead to the same master.
         at(cluster.proxies, 2).cut();
-        await pass(13_000);
+        await pass(ttlMs + 1000);
 
         expect(lock.isHeld).to.equal(true);
       },
