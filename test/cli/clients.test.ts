@@ -18,7 +18,7 @@ import {callMain, COMMAND, type Outcome} from './support/call-main.js';
 import {copiesWithEachClient, PACKAGES as ALL_PACKAGES} from './support/each-client.js';
 import {copyBeside, holdfast} from './support/holdfast.js';
 
-/** Version 5 of redis lacks some of what these tests use, so it has a test of its own. */
+/** Version 5 of redis ignores `keyPrefix`, which these tests use, so it has a test of its own. */
 const PACKAGES = ALL_PACKAGES.filter((name) => name !== 'redis5');
 
 describe('the command line', function () {

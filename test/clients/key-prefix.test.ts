@@ -5,6 +5,7 @@ import {Cluster, Redis} from 'ioredis';
 import {createCluster} from 'redis';
 
 import {startClusterGroup, type Group} from '../fail-over/support/group.js';
+import {namesOf} from '../inspect/support/listed.js';
 import {blockUntilRenewed} from '../support/block-until-renewed.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
@@ -65,8 +66,7 @@ describe('a Cluster client with a `keyPrefix`', () => {
       const name = newName();
 
       const lock = await locker.acquire(name);
-      const listed: string[] = [];
-      for await (const {resource} of locker.list({prefix: name})) listed.push(resource);
+      const listed = await namesOf(locker, name);
       const seen = await other.inspect(name);
       const waiting = other.acquire(name);
       await until(async () => (await plain.exists(`{shop:lock:${name}}:queue`)) === 1);

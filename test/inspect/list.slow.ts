@@ -11,11 +11,12 @@ import {namesOf} from './support/listed.js';
 const ROUND_TRIP_MS = 800;
 
 describe('list, on a distant Cluster,', () => {
-  const together = concurrentTests();
+  // Opening a client blocks the event loop, which would delay the replies of many other tests.
+  const together = concurrentTests({atATime: 2});
 
   before(ownServersOnly);
 
-  for (const library of connecting.filter(({name}) => ['ioredis 6', 'redis 6'].includes(name))) {
+  for (const library of connecting) {
     together(`needs a \`nodeTimeoutMs\` of only one round trip, with ${library.name}`, async () => {
       await using cluster = await ProxiedCluster.start();
       const holder = await cluster.usedLocker(library, cluster.direct);
