@@ -9,9 +9,10 @@ import {anyCharacter} from '../support/any-character.js';
 import {lockersOn} from '../support/lockers.js';
 import {newName} from '../support/names.js';
 import {at, keyOf} from '../support/nodes.js';
+import {sweepOfRuns} from '../support/sweeps.js';
 import {oneNode} from '../support/topologies.js';
 
-const RUNS = {seed: 31, numRuns: 60};
+const RUNS = {seed: 31, numRuns: sweepOfRuns(60)};
 
 /** Characters that mean something in a pattern or in a key, and others. */
 const UNITS = ['a', 'b', '*', '?', '[', '^', '-', ']', '\\', '{', '}', ':', '😀'];

@@ -11,5 +11,5 @@ describe('the checks of a client', () => {
       .map((library) => ({library, topology, start})),
   );
 
-  itPassesTheChecks(sweep(subjects, (_, index) => index % 2 === 0));
+  itPassesTheChecks(sweep(subjects, (_, index) => index % 3 === 0));
 });

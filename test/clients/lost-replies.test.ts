@@ -5,7 +5,7 @@ import {Locker, QuorumError} from 'holdfast';
 import {newName} from '../support/names.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy, type Proxy} from '../support/servers/proxy.js';
-import {sweepOfClients} from '../support/sweeps.js';
+import {sweep, sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {libraries, type Library, type Opened} from './support/clients.js';
 import {places} from './support/place.js';
@@ -14,7 +14,7 @@ import {startRestServer, TOKEN} from './support/rest-server.js';
 
 type Lose = <T>(calls: () => Promise<T>, areExecuted: () => Promise<boolean>) => Promise<T>;
 
-for (const {topology, start} of places) {
+for (const {topology, start} of sweep(places, (place) => place.topology === 'server')) {
   describe(`when the connection to a ${topology} breaks before a reply arrives, and the client may send the command again`, () => {
     let servers: ProxiedPlace;
     let direct: Opened;

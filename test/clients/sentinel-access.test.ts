@@ -13,7 +13,7 @@ import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {startSentinel, type SentinelGroup} from '../support/servers/start-sentinel.js';
-import {sweepOfClients} from '../support/sweeps.js';
+import {sweep, sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {
   ioredisPackages,
@@ -239,7 +239,7 @@ describe('a Sentinel client whose master has a password and whose sentinels have
   }
 
   for (const each of sweepOfClients(nodeRedisPackages)) {
-    for (const replicas of [0, 1]) {
+    for (const replicas of sweep([0, 1], (count) => count === 1)) {
       together(
         `locks while \`use\` has its only connection, with \`replicas: ${replicas}\` and ${each.title}`,
         async () => {

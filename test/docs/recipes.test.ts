@@ -3,6 +3,7 @@ import {Redis} from 'ioredis';
 
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
+import {skipInSample} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {codeBlocks} from './support/code-blocks.js';
 import {environmentOf, installedCopyOf, transpilePages} from './support/compiled-pages.js';
@@ -38,7 +39,8 @@ describe('the recipes', () => {
     await server.stop();
   });
 
-  it('run a cron job on one of many machines', async () => {
+  it('run a cron job on one of many machines', async function () {
+    skipInSample(this);
     const machines = Array.from({length: 4}, () => programs.run('cron'));
 
     const codes = await Promise.all(machines.map(({exit}) => exit));

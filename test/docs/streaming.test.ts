@@ -10,6 +10,7 @@ import {startProxy} from '../support/servers/proxy.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {rejectionOf} from '../support/rejection.js';
+import {skipInSample} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {blocksWithImports, withTimeoutOfTest} from './support/code-blocks.js';
 import {environmentOf, transpilePages} from './support/compiled-pages.js';
@@ -119,7 +120,8 @@ describe('the recipes that stream a response', () => {
       await noPermitIsHeld();
     });
 
-    it('take no permit for a client that has left while it waited', async () => {
+    it('take no permit for a client that has left while it waited', async function () {
+      skipInSample(this);
       const route = await start({TIMEOUT_MS: '600000'});
       await using _ = await answers.acquire({permits: PERMITS});
       const leaving = new AbortController();
@@ -133,14 +135,16 @@ describe('the recipes that stream a response', () => {
       expect(begun).to.deep.equal([]);
     });
 
-    it('reply 429 when no permit becomes free', async () => {
+    it('reply 429 when no permit becomes free', async function () {
+      skipInSample(this);
       const route = await start({TIMEOUT_MS: '1500'});
       await using _ = await answers.acquire({permits: PERMITS});
 
       expect((await route.ask()).status).to.equal(429);
     });
 
-    it('break the answer off when the permit is lost', async () => {
+    it('break the answer off when the permit is lost', async function () {
+      skipInSample(this);
       const route = await start();
       const response = await route.ask();
 
@@ -150,7 +154,8 @@ describe('the recipes that stream a response', () => {
       await modelWasCancelled();
     });
 
-    it('reply 503 while Redis is down', async () => {
+    it('reply 503 while Redis is down', async function () {
+      skipInSample(this);
       await using down = await startProxy(server);
       down.refuse();
       const route = await start({REDIS_0: down.url, TIMEOUT_MS: '300'});

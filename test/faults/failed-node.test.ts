@@ -3,6 +3,7 @@ import {Locker, LockerClosedError, type RedisClient} from 'holdfast';
 import {MemoryRedis, VirtualClock} from 'holdfast/testing';
 
 import {rejectionOf} from '../support/rejection.js';
+import {skipInSample} from '../support/sweeps.js';
 
 const LOADING = 'LOADING Redis is loading the dataset in memory';
 
@@ -63,7 +64,8 @@ describe('a node that fails while two others reply', () => {
     expect(await useLocks(1000)).to.equal(100);
   });
 
-  it('is asked now and then until it replies, and then for each lock again', async () => {
+  it('is asked now and then until it replies, and then for each lock again', async function () {
+    skipInSample(this);
     state = 'hangs';
     await useLocks(60_000, 200);
     calls = 0;

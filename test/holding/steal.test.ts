@@ -9,6 +9,7 @@ import {concurrentTests} from '../support/concurrent-tests.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {rejectionOf} from '../support/rejection.js';
 import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
+import {sweep} from '../support/sweeps.js';
 import {clocksAhead, TimeJump} from '../support/time-jump.js';
 import {until} from '../support/until.js';
 import {lockersOn} from '../support/lockers.js';
@@ -359,7 +360,7 @@ describe('a process that was stopped while its lock was stolen', () => {
 
   before(ownServersOnly);
 
-  for (const kind of ['lock', 'leader'] as const) {
+  for (const kind of sweep(['lock', 'leader'] as const, (each) => each === 'lock')) {
     together(`learns it as soon as it runs again, with a ${kind}`, async () => {
       const topology = await oneNode.get();
       await using locker = new Locker(topology.connect());

@@ -8,7 +8,7 @@ import {
 } from 'holdfast';
 import {MemoryRedis, VirtualClock} from 'holdfast/testing';
 
-import {sweep} from '../support/sweeps.js';
+import {skipInSample, sweep} from '../support/sweeps.js';
 import {SlowServer} from './slow-server.js';
 
 // A section is an acquisition and a release, so the server gets through almost 100 in a second.
@@ -115,7 +115,8 @@ describe('a Redis that gets more requests than it can take', () => {
     ],
     (_, index) => index === 0,
   )) {
-    it(`completes the calls of \`once\` that it begins within ${timeoutMs} ms, and blames no holder for the others`, async () => {
+    it(`completes the calls of \`once\` that it begins within ${timeoutMs} ms, and blames no holder for the others`, async function () {
+      skipInSample(this);
       const server = newServer(msPerLock);
       const locker = await newLocker([server.connect()], {timeoutMs});
       const calls: Promise<unknown>[] = [];
@@ -214,7 +215,8 @@ describe('a Redis that gets more requests than it can take', () => {
     expect(await clock.until(lock.release())).to.equal(true);
   });
 
-  it('keeps a held lock while callers of a rate limit overload it', async () => {
+  it('keeps a held lock while callers of a rate limit overload it', async function () {
+    skipInSample(this);
     const server = newServer(50);
     const locker = await newLocker([server.connect()]);
     const lock = await clock.until(locker.acquire('held', {ttlMs: 3000}));
@@ -250,7 +252,8 @@ describe('a Redis that gets more requests than it can take', () => {
     expect((await clock.until(loading)).errors).to.deep.equal([]);
   });
 
-  it('is shared by several processes', async () => {
+  it('is shared by several processes', async function () {
+    skipInSample(this);
     const server = newServer(2.5);
     const all: Locker[] = [];
     while (all.length < 4) all.push(await newLocker([server.connect()], {timeoutMs: 1000}));
@@ -282,7 +285,8 @@ describe('a Redis that gets more requests than it can take', () => {
     });
   }
 
-  it('works at its capacity as two nodes while a third one is down', async () => {
+  it('works at its capacity as two nodes while a third one is down', async function () {
+    skipInSample(this);
     const down: RedisClient = {send: () => new Promise(() => {})};
     const clients = [newServer(4).connect(), newServer().connect(), down];
     const locker = await newLocker(clients, {timeoutMs: 1000});
@@ -328,7 +332,8 @@ describe('a Redis that gets more requests than it can take', () => {
     expect(slow.backlogMs).to.be.below(1500);
   });
 
-  it('holds up only its own locks as one shard of a Cluster', async () => {
+  it('holds up only its own locks as one shard of a Cluster', async function () {
+    skipInSample(this);
     const shards = {slow: newServer(), fast: newServer(0.1)};
     const shardOf = (key = ''): SlowServer => (key.includes('slow') ? shards.slow : shards.fast);
     let replacements = 0;

@@ -5,7 +5,7 @@ import {MemoryRedis} from 'holdfast/testing';
 import {ownedTimers} from '../support/owned-timers.js';
 import {rejectionOf} from '../support/rejection.js';
 import {seededRandom} from '../support/shuffle.js';
-import {sweep} from '../support/sweeps.js';
+import {skipInSample, sweep} from '../support/sweeps.js';
 import {SimulatedLimit} from './support/simulated-limit.js';
 
 describe('a rate limit', () => {
@@ -402,7 +402,8 @@ describe('a rate limit', () => {
     await limit.clock.until(calls);
   });
 
-  it('reaches its rate with thousands of calls that wait', async () => {
+  it('reaches its rate with thousands of calls that wait', async function () {
+    skipInSample(this);
     using limit = new SimulatedLimit({limit: 100, windowMs: 1000});
     const process = limit.process();
     void limit.calls(process, 3000);
@@ -460,7 +461,8 @@ describe('a rate limit', () => {
   });
 
   for (const hanging of sweep(['Redis', 'a process'] as const, (each) => each === 'Redis')) {
-    it(`reaches its rate again within a second after ${hanging} has hung`, async () => {
+    it(`reaches its rate again within a second after ${hanging} has hung`, async function () {
+      skipInSample(this);
       for (const [options, least] of [
         [{limit: 10, windowMs: 1000}, 40],
         [{limit: 1, windowMs: 111}, 40],

@@ -4,6 +4,7 @@ import {QuorumError, type Locker} from 'holdfast';
 import {Deferred} from '../support/deferred.js';
 import {MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {rejectionOf} from '../support/rejection.js';
+import {skipInSample} from '../support/sweeps.js';
 
 const options = {timeoutMs: 3000, ifUnavailable: () => 'unlocked'};
 const work = (): string => 'locked';
@@ -58,7 +59,8 @@ describe('a holder prevents ifUnavailable', () => {
     }
   });
 
-  it('for a TTL plus a minute, however many other locks the process uses meanwhile', async () => {
+  it('for a TTL plus a minute, however many other locks the process uses meanwhile', async function () {
+    skipInSample(this);
     const [holder, caller] = [start(), start()];
     await holder.acquire();
     await caller.run((locker) => locker.tryAcquire('a'));

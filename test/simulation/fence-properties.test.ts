@@ -4,6 +4,7 @@ import {Locker, type Lock} from 'holdfast';
 import {Machine, MemoryRedis, VirtualClock, type Snapshot} from 'holdfast/testing';
 
 import {at} from '../support/nodes.js';
+import {sweepOfSeeds} from '../support/sweeps.js';
 import {Dice} from './dice.js';
 
 const KINDS = [
@@ -21,7 +22,7 @@ const KINDS = [
   'send twice',
 ] as const;
 
-const SEEDS = Number(process.env['SEEDS'] ?? 30);
+const SEEDS = sweepOfSeeds(30);
 
 type Step = readonly [kind: (typeof KINDS)[number], which: number, much: number];
 

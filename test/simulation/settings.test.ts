@@ -3,6 +3,7 @@ import {Locker, type LockerOptions, type RedisClient} from 'holdfast';
 
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
+import {sweepOfSeeds} from '../support/sweeps.js';
 import {oneNode} from '../support/topologies.js';
 import {planOf} from './plan.js';
 import {simulate} from './simulate.js';
@@ -16,7 +17,7 @@ const lockerOn = (indexes: readonly number[]): typeof Locker =>
     }
   };
 
-const SEEDS = Math.ceil(Number(process.env['SEEDS'] ?? 30) / 10);
+const SEEDS = Math.ceil(sweepOfSeeds(30) / 10);
 
 /** Returns what simulations find when the processes use these classes in turn. */
 async function violations(versions: readonly (typeof Locker)[], nodes: number): Promise<string[]> {

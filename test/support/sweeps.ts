@@ -1,5 +1,5 @@
 // A sweep repeats a test for many cases. `npm test` runs only a sample of the costly sweeps, and
-// the variable `SWEEPS=whole` runs all cases, as `npm run test:all` and `npm run test:peers` do.
+// the variable `SWEEPS=whole` runs all cases, as `.ci/run` and `npm run test:all` do.
 
 const areWhole = process.env['SWEEPS'] === 'whole';
 
@@ -9,9 +9,20 @@ export const sweep = <Case>(
   isInSample: (each: Case, index: number) => boolean,
 ): readonly Case[] => (areWhole ? cases : cases.filter(isInSample));
 
-/** Returns how many seeds this run has to test: as many as `SEEDS` says, or a third in a sample. */
+/** Returns how many random cases this run has to test: all of them, or a fifth in a sample. */
+export const sweepOfRuns = (count: number): number => (areWhole ? count : Math.ceil(count / 5));
+
+/** Like `sweepOfRuns`, for simulations. The variable `SEEDS` replaces their number. */
 export const sweepOfSeeds = (count: number): number =>
-  Number(process.env['SEEDS'] ?? (areWhole ? count : Math.ceil(count / 3)));
+  Number(process.env['SEEDS'] ?? sweepOfRuns(count));
+
+/**
+ * Skips the running test unless sweeps are whole. Use it for a costly scene, if other scenes of the
+ * same subject stay in the sample.
+ */
+export function skipInSample(test: Mocha.Context): void {
+  if (!areWhole) test.skip();
+}
 
 /** The other clients share their adapters with these clients. */
 const SAMPLE_OF_CLIENTS = new Set(['ioredis 6', 'redis 6', '@upstash/redis']);

@@ -3,6 +3,7 @@ import {Locker} from 'holdfast';
 
 import {MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {at, queueKeyOf} from '../support/nodes.js';
+import {skipInSample} from '../support/sweeps.js';
 import {IN_ORDER, serveLongQueue} from './support/long-queue.js';
 import {itCostsTheSame, lock, watch, workPerRequest, type Activity} from './support/queue-work.js';
 
@@ -15,7 +16,8 @@ describe('a long wait queue', function () {
   // long-queue.slow.ts has every scene.
   itCostsTheSame(memory, 'a holder that passes the lock on');
 
-  it('is not read as a whole for each value that the holder announces', async () => {
+  it('is not read as a whole for each value that the holder announces', async function () {
+    skipInSample(this);
     let count = 0;
     const hold: Activity = async (locker) => {
       const held = await locker.acquire('a');

@@ -5,6 +5,7 @@ import type {Cluster, Redis} from 'ioredis';
 import {setTimeout as pass} from 'node:timers/promises';
 
 import {rejectionOf} from '../support/rejection.js';
+import {sweep} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {Contender} from '../support/contender.js';
 import {inMs} from '../support/in-ms.js';
@@ -86,7 +87,7 @@ for (const layout of [oneNode, cluster]) {
       expect(fences).to.satisfy(isGrowing);
     });
 
-    for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
+    for (const signal of sweep(['SIGKILL', 'SIGSTOP'] as const, () => layout === oneNode)) {
       it(`skips a waiter whose process got ${signal}`, async () => {
         const name = newName();
         const lock = await lockers.create().acquire(name);
