@@ -3,6 +3,9 @@ import {libraries} from './support/clients.js';
 import {itPassesTheChecks} from './support/conformance.js';
 import {places} from './support/place.js';
 
+/** Each adapter meets one topology. */
+const SAMPLE = {server: '@upstash/redis', Sentinel: 'redis 6', Cluster: 'ioredis 6'} as const;
+
 // conformance.slow.ts checks every library.
 describe('the checks of a client', () => {
   const subjects = places.flatMap(({topology, start}) =>
@@ -11,5 +14,5 @@ describe('the checks of a client', () => {
       .map((library) => ({library, topology, start})),
   );
 
-  itPassesTheChecks(sweep(subjects, (_, index) => index % 3 === 0));
+  itPassesTheChecks(sweep(subjects, ({library, topology}) => library.name === SAMPLE[topology]));
 });

@@ -11,7 +11,7 @@ import {namesOf} from './support/listed.js';
 const ROUND_TRIP_MS = 800;
 
 describe('list, on a distant Cluster,', () => {
-  // Opening a client blocks the event loop, which would delay the replies of many other tests.
+  // Few tests run at once, because opening a client blocks the event loop and so delays replies.
   const together = concurrentTests({atATime: 2});
 
   before(ownServersOnly);

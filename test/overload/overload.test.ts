@@ -107,14 +107,11 @@ describe('a Redis that gets more requests than it can take', () => {
     expect(server.requests).to.be.at.most(2.1 * servedAt.length);
   });
 
-  for (const {timeoutMs, msPerLock, perSecond} of sweep(
-    [
-      {timeoutMs: 1000, msPerLock: 10, perSecond: 200},
-      // Three replies of an overloaded server can take longer than this timeout.
-      {timeoutMs: 300, msPerLock: 2, perSecond: 420},
-    ],
-    (_, index) => index === 0,
-  )) {
+  for (const {timeoutMs, msPerLock, perSecond} of [
+    {timeoutMs: 1000, msPerLock: 10, perSecond: 200},
+    // Three replies of an overloaded server can take longer than this timeout.
+    {timeoutMs: 300, msPerLock: 2, perSecond: 420},
+  ]) {
     it(`completes the calls of \`once\` that it begins within ${timeoutMs} ms, and blames no holder for the others`, async function () {
       skipInSample(this);
       const server = newServer(msPerLock);

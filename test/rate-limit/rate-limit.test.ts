@@ -461,8 +461,7 @@ describe('a rate limit', () => {
   });
 
   for (const hanging of sweep(['Redis', 'a process'] as const, (each) => each === 'Redis')) {
-    it(`reaches its rate again within a second after ${hanging} has hung`, async function () {
-      skipInSample(this);
+    it(`reaches its rate again within a second after ${hanging} has hung`, async () => {
       for (const [options, least] of [
         [{limit: 10, windowMs: 1000}, 40],
         [{limit: 1, windowMs: 111}, 40],
