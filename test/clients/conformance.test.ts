@@ -3,7 +3,7 @@ import {libraries} from './support/clients.js';
 import {itPassesTheChecks} from './support/conformance.js';
 import {places} from './support/place.js';
 
-/** Each adapter meets one topology. */
+/** Each adapter that runs in Node.js meets one topology. */
 const SAMPLE = {server: '@upstash/redis', Sentinel: 'redis 6', Cluster: 'ioredis 6'} as const;
 
 // conformance.slow.ts checks every library.
