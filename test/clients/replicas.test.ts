@@ -3,7 +3,6 @@ import {Locker, QuorumError} from 'holdfast';
 import {Cluster, Redis} from 'ioredis';
 
 import {startClusterGroup, startServerGroup} from '../fail-over/support/group.js';
-import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
 import {ownServersOnly} from '../support/servers/own-servers-only.js';
@@ -41,67 +40,57 @@ const groups: Readonly<Record<Place['topology'], () => Promise<Replicated>>> = {
 };
 
 describe('locks that a replica has to confirm', () => {
-  const together = concurrentTests();
-
   before(ownServersOnly);
 
+  // These tests run in turn, because opening clients blocks the event loop. A locker of another test
+  // would take its connection for silent, and report the replacement in place of the replicas.
   for (const [topology, start] of Object.entries(groups)) {
-    together(
-      `work with each client of a ${topology}, and are refused while the replica is stopped`,
-      async () => {
-        await using group = await start();
-        const [replica] = group.replicas;
-        const clients = await Promise.all(
-          sweepOfClients(connecting).map((library) => library.open(group.place)),
-        );
-        const lockers = clients.map(({client}) => new Locker(client, {replicas: 1}));
+    it(`work with each client of a ${topology}, and are refused while the replica is stopped`, async () => {
+      await using group = await start();
+      const [replica] = group.replicas;
+      const clients = await Promise.all(
+        sweepOfClients(connecting).map((library) => library.open(group.place)),
+      );
+      const lockers = clients.map(({client}) => new Locker(client, {replicas: 1}));
 
-        const inTurn = await Promise.all(
-          lockers.map((locker) => locker.using('shared', () => true)),
-        );
-        await replica?.pause();
-        const errors = await Promise.all(
-          // The usual time for a reply is over before that for replicas.
-          lockers.map((locker) => rejectionOf(locker.tryAcquire(newName(), {ttlMs: 1000}))),
-        );
-        await replica?.resume();
-        await haveReplicated(group.master, 1);
-        const again = await Promise.all(
-          lockers.map((locker) => locker.using('shared', () => true)),
-        );
-        await Promise.all(lockers.map((locker) => locker.close()));
-        await Promise.all(clients.map(({close}) => close()));
+      const inTurn = await Promise.all(lockers.map((locker) => locker.using('shared', () => true)));
+      await replica?.pause();
+      const errors = await Promise.all(
+        // The usual time for a reply is over before that for replicas.
+        lockers.map((locker) => rejectionOf(locker.tryAcquire(newName(), {ttlMs: 1000}))),
+      );
+      await replica?.resume();
+      await haveReplicated(group.master, 1);
+      const again = await Promise.all(lockers.map((locker) => locker.using('shared', () => true)));
+      await Promise.all(lockers.map((locker) => locker.close()));
+      await Promise.all(clients.map(({close}) => close()));
 
-        expect([...inTurn, ...again]).to.not.include(false);
-        for (const error of errors) {
-          expect((error as Error).message).to.include(
-            '(node 0: 0 of 1 replicas confirmed in 250 ms)',
-          );
-        }
-      },
-    );
+      expect([...inTurn, ...again]).to.not.include(false);
+      for (const error of errors) {
+        expect((error as Error).message).to.include(
+          '(node 0: 0 of 1 replicas confirmed in 250 ms)',
+        );
+      }
+    });
   }
 
-  together(
-    'are held by nobody when there is no replica, and no caller is told otherwise',
-    async () => {
-      await using server = await startRedis();
-      const clients = Array.from({length: 4}, () => new Redis(server.url));
-      const lockers = clients.map((client) => new Locker(client, {replicas: 1, ttlMs: 2000}));
-      const [name, other] = [newName(), newName()];
+  it('are held by nobody when there is no replica, and no caller is told otherwise', async () => {
+    await using server = await startRedis();
+    const clients = Array.from({length: 4}, () => new Redis(server.url));
+    const lockers = clients.map((client) => new Locker(client, {replicas: 1, ttlMs: 2000}));
+    const [name, other] = [newName(), newName()];
 
-      const errors = await Promise.all(
-        lockers.flatMap((locker) => [
-          rejectionOf(locker.acquire(name, {timeoutMs: 1000})),
-          rejectionOf(locker.tryAcquire(other)),
-        ]),
-      );
-      await Promise.all(lockers.map((locker) => locker.close()));
-      for (const client of clients) client.disconnect();
+    const errors = await Promise.all(
+      lockers.flatMap((locker) => [
+        rejectionOf(locker.acquire(name, {timeoutMs: 1000})),
+        rejectionOf(locker.tryAcquire(other)),
+      ]),
+    );
+    await Promise.all(lockers.map((locker) => locker.close()));
+    for (const client of clients) client.disconnect();
 
-      for (const error of errors) expect(error).to.be.an.instanceOf(QuorumError);
-    },
-  );
+    for (const error of errors) expect(error).to.be.an.instanceOf(QuorumError);
+  });
 });
 
 describe('a locker with `replicas` on a Cluster whose master hangs', () => {
