@@ -10,7 +10,6 @@ import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {cluster, oneNode} from '../support/topologies.js';
 import {freePort} from '../support/servers/free-port.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {startSentinel, type SentinelGroup} from '../support/servers/start-sentinel.js';
 import {until} from '../support/until.js';
@@ -25,8 +24,6 @@ describe('the command line', function () {
   this.timeout(30_000);
 
   let group: SentinelGroup;
-
-  before(ownServersOnly);
 
   const copyWith = copiesWithEachClient();
 

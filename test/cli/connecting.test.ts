@@ -6,7 +6,6 @@ import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
 import {freePort} from '../support/servers/free-port.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {slotOf} from '../support/slot-of.js';
@@ -18,8 +17,6 @@ import {copiesWithEachClient, PACKAGES} from './support/each-client.js';
 import {holdfast} from './support/holdfast.js';
 
 describe(`the command line with each of ${PACKAGES.join(', ')}`, () => {
-  before(ownServersOnly);
-
   const copyWith = copiesWithEachClient();
 
   async function expectAdvice(url: string, advice: string, packages = PACKAGES): Promise<void> {

@@ -6,7 +6,6 @@ import {isRunning} from '../support/is-running.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
 import {oneNode} from '../support/topologies.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
 import {forceRelease} from './support/force-release.js';
@@ -158,8 +157,6 @@ describe('holdfast elect', function () {
   });
 
   describe('when Redis does not reply,', () => {
-    before(ownServersOnly);
-
     it('has stopped the command before another candidate can lead', async () => {
       const name = newName();
       const own = await startRedis();

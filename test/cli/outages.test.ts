@@ -6,7 +6,6 @@ import {Redis} from 'ioredis';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedisNodes} from '../support/servers/start-redis-nodes.js';
 import {startRedis} from '../support/servers/start-redis.js';
@@ -32,8 +31,6 @@ describe('the command line, when Redis cannot be used,', function () {
   let server: RedisServer;
   let redis: Redis;
   const name = newName();
-
-  before(ownServersOnly);
 
   before(async () => {
     server = await startRedis();

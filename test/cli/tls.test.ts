@@ -7,7 +7,6 @@ import {createServer} from 'node:tls';
 
 import {freePort} from '../support/servers/free-port.js';
 import {majorVersion} from '../support/servers/major-version.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {PortTakenError} from '../support/servers/redis-process.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
@@ -29,8 +28,6 @@ async function startClusterNode(certificate: Certificate, retries = 5) {
 
 describe('the command line with a certificate that has only a host name', () => {
   let certificate: Certificate;
-
-  before(ownServersOnly);
 
   before(async () => {
     certificate = await newCertificate();

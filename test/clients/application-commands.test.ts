@@ -10,7 +10,6 @@ import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {rejectionOf} from '../support/rejection.js';
 import {freePort} from '../support/servers/free-port.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
@@ -23,8 +22,6 @@ import {ioredisPackages} from './support/packages.js';
 describe('the commands of the application on the client of a locker', () => {
   let server: RedisServer;
   let direct: Redis;
-
-  before(ownServersOnly);
 
   before(async () => {
     server = await startRedis();
@@ -210,8 +207,6 @@ describe('the cache of a Cluster client of redis', () => {
 });
 
 describe('an ioredis client whose server has become a replica', () => {
-  before(ownServersOnly);
-
   for (const isAsked of [true, false]) {
     it(`${isAsked ? 'reconnects if' : 'keeps its connection unless'} its \`reconnectOnError\` asks for that`, async () => {
       await using old = await startRedis();

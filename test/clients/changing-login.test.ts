@@ -5,7 +5,6 @@ import {createClient} from 'redis';
 
 import {startClusterGroup, startServerGroup} from '../fail-over/support/group.js';
 import {newName} from '../support/names.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {closing} from './support/closing.js';
@@ -14,8 +13,6 @@ import {ioredisPackages} from './support/packages.js';
 describe('a locker with `replicas` on a Cluster whose password has changed', () => {
   let group: Awaited<ReturnType<typeof startClusterGroup>>;
   let admins: readonly Redis[];
-
-  before(ownServersOnly);
 
   before(async () => {
     group = await startClusterGroup(1);
@@ -71,8 +68,6 @@ describe('a locker with `replicas` on a Cluster whose password has changed', () 
 });
 
 describe('a client of the package redis with a streaming credentials provider', () => {
-  before(ownServersOnly);
-
   it('keeps no subscription for a connection of holdfast that has broken', async () => {
     await using group = await startServerGroup(1);
     const subscriptions = new Set<object>();

@@ -9,7 +9,6 @@ import {concurrentTests} from '../support/concurrent-tests.js';
 import {MemoryNodes} from '../support/memory-nodes.js';
 import {at} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startRedis} from '../support/servers/start-redis.js';
 
 function runCheck(checks: ReturnType<typeof clientChecks>, partOfName: string): Promise<void> {
@@ -103,8 +102,6 @@ function unordered(send: Send): Send {
 
 describe('the check of a client whose server does not reply', () => {
   const together = concurrentTests();
-
-  before(ownServersOnly);
 
   together(
     'is repeated if the pause of the server was over before the client was tried',

@@ -5,7 +5,6 @@ import {BasicClientSideCache, createClient} from 'redis';
 
 import {newName} from '../support/names.js';
 import {queueKeyOf} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {startReplicated, type ReplicatedServer} from '../support/servers/start-replicated.js';
 import {callsOf} from '../support/stats.js';
@@ -16,8 +15,6 @@ import {nodeRedisPackages} from './support/packages.js';
 describe('a client of the package redis with `clientSideCache`', () => {
   let servers: ReplicatedServer;
   let redis: Redis;
-
-  before(ownServersOnly);
 
   before(async () => {
     servers = await startReplicated();

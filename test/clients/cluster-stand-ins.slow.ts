@@ -8,7 +8,6 @@ import {startClusterGroup} from '../fail-over/support/group.js';
 import {namesOf} from '../inspect/support/listed.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {at} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {startReplicated} from '../support/servers/start-replicated.js';
 import {connecting, type Library} from './support/clients.js';
@@ -25,7 +24,6 @@ const needsStartUpNodes = ({name}: Library): boolean =>
 
 describe('a locker on a Cluster', function () {
   this.timeout(180_000);
-  before(ownServersOnly);
   const together = concurrentTests({atATime: 3});
 
   for (const library of connecting) {
@@ -128,8 +126,6 @@ describe('a locker on a Cluster', function () {
 });
 
 describe('a locker with `replicas` on one server', () => {
-  before(ownServersOnly);
-
   it('tries a further connection while the try before it hangs', async () => {
     await using servers = await startReplicated();
     await using proxy = await startProxy(servers.master);

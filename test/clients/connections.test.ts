@@ -19,7 +19,6 @@ import {at, type ClientOptions} from '../support/nodes.js';
 import {cluster, oneNode} from '../support/topologies.js';
 import {freePort} from '../support/servers/free-port.js';
 import {rejectionOf} from '../support/rejection.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
@@ -38,8 +37,6 @@ describe('a client that is connected', () => {
   let direct: Redis;
   let tlsPort: number;
   let ca: Buffer;
-
-  before(ownServersOnly);
 
   before(async () => {
     dir = await mkdtemp(join(tmpdir(), 'holdfast-tls-'));

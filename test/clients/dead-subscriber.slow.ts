@@ -2,7 +2,6 @@ import {Locker} from 'holdfast';
 import {setTimeout as pass} from 'node:timers/promises';
 
 import {newName} from '../support/names.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {until} from '../support/until.js';
 import {connecting} from './support/clients.js';
 import {places} from './support/place.js';
@@ -14,8 +13,6 @@ const patient = {ttlMs: 600_000, timeoutMs: Infinity};
 for (const {topology, start} of places) {
   describe(`the subscription of a client of a ${topology}`, () => {
     let servers: ProxiedPlace;
-
-    before(ownServersOnly);
 
     before(async () => {
       servers = await ProxiedPlace.start(start);

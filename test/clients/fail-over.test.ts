@@ -5,7 +5,6 @@ import * as ioredis5 from 'ioredis5';
 import * as iovalkey from 'iovalkey';
 
 import {newName} from '../support/names.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startRedisNodes} from '../support/servers/start-redis-nodes.js';
 import {until} from '../support/until.js';
 import {SlowSentinel} from './support/slow-sentinel.js';
@@ -13,8 +12,6 @@ import {SlowSentinel} from './support/slow-sentinel.js';
 const packages = {ioredis, ioredis5, iovalkey} as unknown as Record<string, typeof ioredis>;
 
 describe('the client of the application', () => {
-  before(ownServersOnly);
-
   for (const [name, {Redis}] of Object.entries(packages)) {
     it(`finds the new master although the locker looks for it at the same time, with ${name}`, async () => {
       const [master, replica] = await startRedisNodes(2);

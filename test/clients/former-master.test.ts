@@ -7,7 +7,6 @@ import {startClusterGroup} from '../fail-over/support/group.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {at} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {startCluster} from '../support/servers/start-cluster.js';
 import {startRedis} from '../support/servers/start-redis.js';
@@ -23,8 +22,6 @@ import {ProxiedCluster, TAGS} from './support/proxied-cluster.js';
 
 describe('a former master of a Cluster', () => {
   const together = concurrentTests({atATime: 3});
-
-  before(ownServersOnly);
 
   for (const {title, createCluster} of sweepOfClients(nodeRedisPackages)) {
     together(`is left by a locker whose client has \`useReplicas\`, with ${title}`, async () => {
@@ -109,8 +106,6 @@ describe('a former master of a Cluster', () => {
 });
 
 describe('a hash slot that has had no master for a while', () => {
-  before(ownServersOnly);
-
   for (const library of sweepOfClients(connecting).filter(({name}) => name.startsWith('redis'))) {
     it(`is found at its new master by a stand-in, with ${library.name}`, async () => {
       await using cluster = await startCluster(['--cluster-require-full-coverage', 'no']);

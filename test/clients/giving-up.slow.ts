@@ -3,7 +3,6 @@ import {spawn} from 'node:child_process';
 import {once} from 'node:events';
 import {fileURLToPath} from 'node:url';
 
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {places} from './support/place.js';
 import {ProxiedPlace} from './support/proxied-place.js';
 
@@ -12,8 +11,6 @@ const WORKER = fileURLToPath(new URL('workers/gave-up.worker.js', import.meta.ur
 const TOPOLOGIES = {ioredis: 'server', redis: 'server', 'ioredis Cluster': 'Cluster'};
 
 describe('a process whose client has given up reconnecting', () => {
-  before(ownServersOnly);
-
   for (const [kind, topology] of Object.entries(TOPOLOGIES)) {
     it(`ends although a connection of holdfast is open, with ${kind}`, async () => {
       const {start} = places.find((each) => each.topology === topology) ?? expect.fail();

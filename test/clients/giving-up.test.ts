@@ -6,7 +6,6 @@ import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {rejectionOf} from '../support/rejection.js';
 import {freePort} from '../support/servers/free-port.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
@@ -56,8 +55,6 @@ const clients: readonly (readonly [string, Open])[] = [
 
 describe('a client that has lost its connection', () => {
   let server: RedisServer;
-
-  before(ownServersOnly);
 
   before(async () => {
     server = await startRedis();

@@ -10,7 +10,6 @@ import {blockUntilRenewed} from '../support/block-until-renewed.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {startReplicated, type ReplicatedServer} from '../support/servers/start-replicated.js';
@@ -44,8 +43,6 @@ describe('a Cluster client with a `keyPrefix`', () => {
   let group: Group;
   let address: Address;
   let plain: Cluster;
-
-  before(ownServersOnly);
 
   before(async () => {
     group = await startClusterGroup(1);
@@ -158,8 +155,6 @@ describe('a Cluster client with a `keyPrefix`', () => {
 describe('the `keyPrefix` of an ioredis client of one server', () => {
   let servers: ReplicatedServer;
   let direct: Redis;
-
-  before(ownServersOnly);
 
   before(async () => {
     servers = await startReplicated();

@@ -3,7 +3,6 @@ import {expect} from 'chai';
 import {Locker, QuorumError} from 'holdfast';
 
 import {newName} from '../support/names.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy, type Proxy} from '../support/servers/proxy.js';
 import {sweep, sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
@@ -19,8 +18,6 @@ for (const {topology, start} of sweep(places, (place) => place.topology === 'ser
     let servers: ProxiedPlace;
     let direct: Opened;
     let watcher: Locker;
-
-    before(ownServersOnly);
 
     before(async () => {
       servers = await ProxiedPlace.start(start);

@@ -6,7 +6,6 @@ import {createClient, createClientPool} from 'redis';
 
 import {newName} from '../support/names.js';
 import {at, keyOf} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
@@ -23,8 +22,6 @@ const connected = sweepOfClients(libraries).filter(({name}) => name !== '@upstas
 for (const {topology, start} of places) {
   describe(`a client of a ${topology} whose connections have gone silent`, () => {
     let servers: ProxiedPlace;
-
-    before(ownServersOnly);
 
     before(async () => {
       servers = await ProxiedPlace.start(start);

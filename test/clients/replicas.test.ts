@@ -5,7 +5,6 @@ import {Cluster, Redis} from 'ioredis';
 import {startClusterGroup, startServerGroup} from '../fail-over/support/group.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {haveReplicated, startReplicated} from '../support/servers/start-replicated.js';
@@ -40,8 +39,6 @@ const groups: Readonly<Record<Place['topology'], () => Promise<Replicated>>> = {
 };
 
 describe('locks that a replica has to confirm', () => {
-  before(ownServersOnly);
-
   // These tests run in turn, because opening clients blocks the event loop. A locker of another test
   // would take its connection for silent, and report the replacement in place of the replicas.
   for (const [topology, start] of Object.entries(groups)) {
@@ -94,8 +91,6 @@ describe('locks that a replica has to confirm', () => {
 });
 
 describe('a locker with `replicas` on a Cluster whose master hangs', () => {
-  before(ownServersOnly);
-
   it('leaves no rejection unhandled after the client has forgotten that master', async () => {
     await using group = await startClusterGroup(1);
     const [{master}, heir] = [group, at(group.replicas, 0)];
@@ -126,8 +121,6 @@ describe('a locker with `replicas` on a Cluster whose master hangs', () => {
 });
 
 describe('a locker with `replicas` that is far from Redis', () => {
-  before(ownServersOnly);
-
   it('does not take the login of its own distant connection for an outage', async () => {
     await using servers = await startReplicated();
     await using proxy = await startProxy(servers.master);

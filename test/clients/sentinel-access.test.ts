@@ -9,7 +9,6 @@ import type {RedisSentinelType} from 'redis';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {startSentinel, type SentinelGroup} from '../support/servers/start-sentinel.js';
@@ -75,8 +74,6 @@ describe('a locker on a Sentinel group', () => {
   let group: SentinelGroup;
   let first: Address;
   let last: RedisServer;
-
-  before(ownServersOnly);
 
   before(async () => {
     group = await startSentinel(SENTINEL_NAME, SILENCE_MS);
@@ -201,8 +198,6 @@ describe('a locker on a Sentinel group', () => {
 describe('a Sentinel client whose master has a password and whose sentinels have none', () => {
   const together = concurrentTests();
   let group: SentinelGroup;
-
-  before(ownServersOnly);
 
   before(async () => {
     group = await startSentinel(SENTINEL_NAME, SILENCE_MS);

@@ -6,15 +6,12 @@ import {createSentinel} from 'redis';
 import {Deferred} from '../support/deferred.js';
 import {inMs} from '../support/in-ms.js';
 import {at} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {startSentinel} from '../support/servers/start-sentinel.js';
 import {until} from '../support/until.js';
 import {closing} from './support/closing.js';
 
 describe('the first request with a Sentinel client of the package redis', () => {
-  before(ownServersOnly);
-
   it('waits only once for a silent sentinel, and not at each renewal', async () => {
     await using group = await startSentinel('main', 5000);
     await using proxy = await startProxy(at(group.sentinels, 0));

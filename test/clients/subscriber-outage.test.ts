@@ -4,13 +4,10 @@ import {Redis} from 'ioredis';
 import {createClient} from 'redis';
 
 import {newName} from '../support/names.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
 
 describe('the subscriber of a `redis` client', () => {
-  before(ownServersOnly);
-
   it('causes no warning of a leak while it tries to reconnect', async () => {
     await using server = await startRedis();
     let tries = 0;

@@ -27,9 +27,7 @@ export class RealServers implements AsyncDisposable {
   readonly #direct: readonly Redis[];
 
   static async start(count: number): Promise<RealServers> {
-    const servers = await startRedisNodes(count);
-    if (servers.every(({canFault}) => canFault)) return new RealServers(servers);
-    throw new Error('Programs delete all keys, so they need servers of their own: unset REDIS_URL');
+    return new RealServers(await startRedisNodes(count));
   }
 
   private constructor(servers: readonly RedisServer[]) {

@@ -147,8 +147,7 @@ describe('the advice in the guides', () => {
     expect(result).to.equal('done');
   });
 
-  it('works under the lock while Redis is up, and without it while Redis is down', async function () {
-    if (!server.canFault) this.skip();
+  it('works under the lock while Redis is up, and without it while Redis is down', async () => {
     const {renderThumbnail} = (await import(`${folder}unlocked.js`)) as {
       renderThumbnail: RenderThumbnail;
     };

@@ -133,8 +133,7 @@ describe('the recipes for scheduled jobs', () => {
     expect(leader.lines).to.deep.equal(['failed', 'failed', 'cleaned up']);
   });
 
-  it('keep a leader running through an outage of Redis', async function () {
-    if (!server.canFault) this.skip();
+  it('keep a leader running through an outage of Redis', async () => {
     await using own = await startRedis();
     const leader = programs.run('hourly', {HOUR: '1', REDIS_0: own.url, TTL_MS: '1500'}, 'ignore');
     await until(() => leader.lines.length === 1, PATIENCE_MS);

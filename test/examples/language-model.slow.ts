@@ -218,9 +218,7 @@ describe('the example for a language model', function () {
   });
 
   describe('when Redis fails or an answer takes too long', () => {
-    before(async function () {
-      await using api = await ModelApi.start(example);
-      if (!api.server.canFault) this.skip();
+    before(async () => {
       // A test can choose a shorter `MAX_REQUEST_MS`, with the variable MAX_MS.
       const file = `${example.folder}/dist/api.js`;
       const code = await readFile(file, 'utf8');

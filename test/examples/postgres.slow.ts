@@ -5,7 +5,6 @@ import {readFile, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 
 import {freePort} from '../support/servers/free-port.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {Postgres} from '../support/servers/postgres.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
@@ -34,8 +33,6 @@ describe('the example with PostgreSQL', function () {
   let database: Postgres;
   let server: RedisServer;
   let redis: Redis;
-
-  before(ownServersOnly);
 
   before(async () => {
     [example, database, server] = await Promise.all([

@@ -3,7 +3,6 @@ import {once} from 'node:events';
 import {connect} from 'node:net';
 
 import {isListening} from '../docs/support/programs.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {until} from '../support/until.js';
 import {installedExample} from './support/installed-example.js';
 import {LEADS, ServiceDeployment, type Instance} from './support/service-deployment.js';
@@ -18,7 +17,6 @@ describe('the example of a whole service', function () {
   this.timeout(180_000);
 
   // The service has fixed names for its keys, and leaves its data in Redis.
-  before(ownServersOnly);
 
   const example = installedExample('service');
 

@@ -2,7 +2,6 @@ import {expect} from 'chai';
 import {once} from 'node:events';
 import {connect} from 'node:net';
 
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {installedExample} from './support/installed-example.js';
 import {LEADS, ServiceDeployment} from './support/service-deployment.js';
 
@@ -11,8 +10,6 @@ const NO_REPORTS = {REPORT_SCHEDULE: `0 0 1 ${((new Date().getMonth() + 6) % 12)
 
 describe('the example of a whole service, in trouble,', function () {
   this.timeout(180_000);
-
-  before(ownServersOnly);
 
   const example = installedExample('service');
 

@@ -4,7 +4,6 @@ import {Locker} from 'holdfast';
 
 import {nodeRedisPackages} from '../clients/support/packages.js';
 import {block} from '../support/block.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {sweepOfClients} from '../support/sweeps.js';
 import {startScene} from './support/nat-scene.js';
 
@@ -20,8 +19,6 @@ function stayBusy(turns = Infinity): Disposable {
 }
 
 describe('the first lock of a busy process with a Sentinel client of the package redis', () => {
-  before(ownServersOnly);
-
   for (const redis of sweepOfClients(nodeRedisPackages)) {
     it(`does not come from the old master of a missed fail-over, with ${redis.title}`, async () => {
       await using scene = await startScene(redis);

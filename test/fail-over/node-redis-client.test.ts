@@ -7,14 +7,11 @@ import {setTimeout as pass} from 'node:timers/promises';
 
 import {nodeRedisPackages} from '../clients/support/packages.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {sweep, sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {listeningLocker, startScene, untilBlocked} from './support/nat-scene.js';
 
 describe('a Sentinel client of the package redis behind a NAT', () => {
-  before(ownServersOnly);
-
   // The package builds its command classes anew for each connection of a Sentinel client. All scenes
   // at once would block the event loop for seconds.
   const together = concurrentTests({atATime: 3});

@@ -3,13 +3,10 @@ import {Locker} from 'holdfast';
 import {setTimeout as pass} from 'node:timers/promises';
 
 import {nodeRedisPackages} from '../clients/support/packages.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {until} from '../support/until.js';
 import {startScene} from './support/nat-scene.js';
 
 describe('a Sentinel client of the package redis that has missed a fail-over behind a NAT', () => {
-  before(ownServersOnly);
-
   for (const redis of nodeRedisPackages) {
     it(`gets no first lock if it was reconnecting, with ${redis.title}`, async () => {
       await using scene = await startScene(redis, {hasOneAddress: false});

@@ -3,13 +3,11 @@ import {expect} from 'chai';
 import {connecting} from '../clients/support/clients.js';
 import {ioredisPackages} from '../clients/support/packages.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {expectComplete} from './support/counter.js';
 import {contendAcrossFailOver} from './support/one-address.js';
 
 describe('a FAILOVER behind one address, which leaves the subscriptions on the former master', function () {
   this.timeout(240_000);
-  before(ownServersOnly);
   const together = concurrentTests({atATime: 2});
 
   for (const {name: library} of connecting) {

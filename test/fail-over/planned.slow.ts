@@ -7,7 +7,6 @@ import {createSentinel} from 'redis';
 import {connecting} from '../clients/support/clients.js';
 import {SENTINEL_NAME} from '../clients/support/place.js';
 import {at} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {until} from '../support/until.js';
 import {expectUnharmed, failOverUnderLoad} from './support/clients-under-load.js';
@@ -20,7 +19,6 @@ const libraries = connecting.map(({name}) => name);
 
 describe('a planned fail-over under load, with the usual timers of Sentinel,', function () {
   this.timeout(120_000);
-  before(ownServersOnly);
 
   it('gives no new lock to two holders, lets fencing tokens grow, keeps the writes of later sections, and leaves no lock closed', async () => {
     await using group = await PlannedGroup.start();
@@ -57,15 +55,12 @@ describe('a planned fail-over under load, with the usual timers of Sentinel,', f
 });
 
 describe('a planned fail-over', () => {
-  before(ownServersOnly);
-
   it('takes no replicated lock at a TTL of 5 s, the shortest that the manual allows', () =>
     expectLocksSurvive(connecting, 5000));
 });
 
 describe('a client whose locker was closed in a fail-over, and that has missed the way back,', function () {
   this.timeout(120_000);
-  before(ownServersOnly);
 
   it('gets the locks of its next locker from the present master', async () => {
     await using group = await PlannedGroup.start(1);
@@ -136,7 +131,6 @@ async function connectThroughProxies({sentinels}: PlannedGroup) {
 
 describe('a client of the package redis that stays on the old master', function () {
   this.timeout(120_000);
-  before(ownServersOnly);
 
   it('gives a new locker no second lock, even if a sentinel is too far for `nodeTimeoutMs`', async () => {
     await using group = await PlannedGroup.start();
@@ -172,7 +166,6 @@ describe('a client of the package redis that stays on the old master', function 
 
 describe('a planned fail-over of a Cluster under load', function () {
   this.timeout(120_000);
-  before(ownServersOnly);
 
   for (const replicas of [0, 1]) {
     it(`gives no lock to two holders and loses no write, with \`replicas: ${replicas}\``, async () => {

@@ -8,7 +8,6 @@ import {SENTINEL_NAME} from '../clients/support/place.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startSentinel} from '../support/servers/start-sentinel.js';
 import {sweepOfClients} from '../support/sweeps.js';
 import {expectUnharmed, failOverUnderLoad} from './support/clients-under-load.js';
@@ -19,8 +18,6 @@ const SILENCE_MS = 5000;
 
 describe('a planned fail-over', () => {
   const together = concurrentTests();
-
-  before(ownServersOnly);
 
   it('causes a warning if it could promote a replica that has not confirmed the newest locks', async () => {
     await using group = await startSentinel(SENTINEL_NAME, SILENCE_MS, 2, {priorities: [10]});

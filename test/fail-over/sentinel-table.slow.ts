@@ -1,5 +1,4 @@
 import {connecting} from '../clients/support/clients.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {ADDRESSINGS} from './support/failing-group.js';
 import {checkScene, KINDS} from './support/sentinel-table.js';
 
@@ -7,7 +6,6 @@ const libraries = connecting.map(({name}) => name);
 
 describe('every client in every state gets no second lock, and keeps its writes,', function () {
   this.timeout(180_000);
-  before(ownServersOnly);
 
   for (const kind of Object.keys(KINDS) as (keyof typeof KINDS)[]) {
     for (const addressing of ADDRESSINGS) {

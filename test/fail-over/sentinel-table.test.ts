@@ -1,11 +1,8 @@
 // A sample of sentinel-table.slow.ts.
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {sweep} from '../support/sweeps.js';
 import {checkScene} from './support/sentinel-table.js';
 
 describe('a client in any state gets no second lock, and keeps its writes,', () => {
-  before(ownServersOnly);
-
   it('in a planned fail-over, with host names', () =>
     checkScene({
       kind: 'a planned fail-over',

@@ -5,7 +5,6 @@ import {Redis} from 'ioredis';
 import {once} from 'node:events';
 
 import {concurrentTests} from '../support/concurrent-tests.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startRedis} from '../support/servers/start-redis.js';
 
 const replying = (message: string) => (): Promise<never> => Promise.reject(new Error(message));
@@ -111,8 +110,6 @@ describe('an outage', () => {
 describe('a client that is silent while its server works', () => {
   const together = concurrentTests();
   const options = {timeoutMs: 2500, ifUnavailable: () => 'fell back'};
-
-  before(ownServersOnly);
 
   together('has no outage while it is stuck behind a blocking command', async () => {
     await using server = await startRedis();

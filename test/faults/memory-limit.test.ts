@@ -1,7 +1,6 @@
 import {expect} from 'chai';
 import {Locker, LockTimeoutError, type Lock, type Permit, type Semaphore} from 'holdfast';
 
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {newName} from '../support/names.js';
 import {Nodes} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
@@ -14,8 +13,6 @@ const permitOf = (owner: Locker): Semaphore => owner.semaphore('permit', {permit
 describe('a Redis that has reached `maxmemory`', () => {
   let nodes: Nodes;
   let locker: Locker;
-
-  before(ownServersOnly);
 
   beforeEach(async () => {
     nodes = await Nodes.start(1);

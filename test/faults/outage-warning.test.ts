@@ -4,7 +4,6 @@ import {Machine} from 'holdfast/testing';
 import {Redis} from 'ioredis';
 import {inspect} from 'node:util';
 
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {rejectionOf} from '../support/rejection.js';
@@ -22,8 +21,6 @@ describe('a locker whose Redis is not there', () => {
   const remember = (warning: Error & {code?: string}): void => {
     if (warning.code === 'HOLDFAST_OUTAGE') messages.push(warning.message);
   };
-
-  before(ownServersOnly);
 
   beforeEach(async () => {
     server = await startRedis();

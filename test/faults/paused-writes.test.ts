@@ -5,13 +5,10 @@ import {Cluster, Redis} from 'ioredis';
 import {closing} from '../clients/support/closing.js';
 import {startClusterGroup} from '../fail-over/support/group.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
 
 describe('a master that answers logins and reads, but has paused its writes', () => {
-  before(ownServersOnly);
-
   const together = concurrentTests();
 
   together('is down, and stays down when holdfast logs in again', async () => {

@@ -7,7 +7,6 @@ import {Redis} from 'ioredis';
 import {once} from 'node:events';
 import {createClientPool} from 'redis';
 
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {
   haveReplicated,
@@ -35,8 +34,6 @@ describe('a locker with `replicas: 1`', () => {
   let locker: Locker;
   /** Gives the replica half a minute to confirm. The link to the replica runs in this process. */
   let patient: Locker;
-
-  before(ownServersOnly);
 
   before(async () => {
     group = await startReplicated();

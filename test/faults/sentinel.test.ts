@@ -5,7 +5,6 @@ import {createSentinel} from 'redis';
 
 import {blockUntilRenewed} from '../support/block-until-renewed.js';
 import {PendingTimers} from '../support/pending-timers.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startSentinel, type SentinelGroup} from '../support/servers/start-sentinel.js';
 import {until} from '../support/until.js';
 import {newName} from '../support/names.js';
@@ -14,8 +13,6 @@ describe('a locker on a master that sentinels watch', () => {
   let group: SentinelGroup;
   let redis: Redis;
   let locker: Locker;
-
-  before(ownServersOnly);
 
   before(async () => {
     group = await startSentinel();

@@ -2,7 +2,6 @@
 // clients hold, and at the listeners of the clients.
 
 import {Nodes} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {until} from '../support/until.js';
 import type {Condition} from './conditions.js';
 import {endingOf} from './endings.js';
@@ -27,8 +26,6 @@ export function testWithRealClients(
     all.reduce((sum, each) => sum + countOf(each), 0);
   const commands = (): number => total((each) => each.commands());
   const listeners = (): number => total(({client}) => listenersOf(client));
-
-  before(ownServersOnly);
 
   before(async () => {
     nodes = await Nodes.start(condition.nodes);

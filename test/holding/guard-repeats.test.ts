@@ -13,7 +13,6 @@ import {Redis} from 'ioredis';
 import {newName} from '../support/names.js';
 import {at, keyOf, Nodes} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {until} from '../support/until.js';
 
 const PAY = [['INCRBY', 'paid', 100]] as const;
@@ -113,8 +112,6 @@ describe('a guarded call that is sent again', () => {
 describe('a guarded call that ioredis sends again by itself', () => {
   let nodes: Nodes;
   let direct: Redis;
-
-  before(ownServersOnly);
 
   before(async () => {
     nodes = await Nodes.start(1);

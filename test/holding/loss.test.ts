@@ -7,7 +7,6 @@ import {setTimeout as pass} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 
 import {block} from '../support/block.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {rejectionOf} from '../support/rejection.js';
 import {until} from '../support/until.js';
 import type {Freeze} from './workers/freezing.worker.js';
@@ -263,8 +262,6 @@ describe('hundreds of locks that are extended together', () => {
 });
 
 describe('a process that was stopped while it held a lock', () => {
-  before(ownServersOnly);
-
   it('sees at once that the lock is lost, and its late write is refused for its fencing token', async () => {
     const topology = await oneNode.get();
     const {place, direct} = topology;

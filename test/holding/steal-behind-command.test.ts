@@ -7,7 +7,6 @@ import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {at, keyOf, Nodes} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {oneNode} from '../support/topologies.js';
 
 /** Sends `BLPOP` just before the theft with the label "thief". 0 seconds block for ever. */
@@ -104,8 +103,6 @@ describe('steal, beside a node that has just hung', () => {
 });
 
 describe('steal, beside a dead node', () => {
-  before(ownServersOnly);
-
   it('is not robbed by its first theft, which is stuck on one other node', async () => {
     await using nodes = await Nodes.start(3);
     const clients = nodes.connect();

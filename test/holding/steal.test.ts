@@ -6,7 +6,6 @@ import {setTimeout as pass} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 
 import {concurrentTests} from '../support/concurrent-tests.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {rejectionOf} from '../support/rejection.js';
 import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {sweep} from '../support/sweeps.js';
@@ -357,8 +356,6 @@ describe('steal', () => {
 
 describe('a process that was stopped while its lock was stolen', () => {
   const together = concurrentTests();
-
-  before(ownServersOnly);
 
   for (const kind of sweep(['lock', 'leader'] as const, (each) => each === 'lock')) {
     together(`learns it as soon as it runs again, with a ${kind}`, async () => {

@@ -5,7 +5,6 @@ import {Redis} from 'ioredis';
 import {connecting} from '../clients/support/clients.js';
 import {placeOf} from '../clients/support/place.js';
 import {at} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startCluster} from '../support/servers/start-cluster.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {slotOf} from '../support/slot-of.js';
@@ -14,8 +13,6 @@ import {until} from '../support/until.js';
 import {namesOf} from './support/listed.js';
 
 describe('list, on a Cluster', () => {
-  before(ownServersOnly);
-
   it('opens no connection while the masters stay, and finds a master that has joined', async () => {
     await using cluster = await startCluster([], 1);
     await using added = await startRedis({args: ['--cluster-enabled', 'yes']});

@@ -7,14 +7,11 @@ import tls from 'node:tls';
 import {newCertificate} from '../cli/support/certificate.js';
 import {closing} from '../clients/support/closing.js';
 import {freePort} from '../support/servers/free-port.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
 import {Warnings} from '../support/warning.js';
 
 describe('a worker thread that does not trust the certificate of Redis', () => {
-  before(ownServersOnly);
-
   it('causes a warning that names the option `tls.ca`', async () => {
     await using certificate = await newCertificate();
     const port = await freePort();

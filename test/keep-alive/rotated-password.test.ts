@@ -5,7 +5,6 @@ import {Redis} from 'ioredis';
 import {blockUntilRenewed} from '../support/block-until-renewed.js';
 import {newName} from '../support/names.js';
 import {rejectionOf} from '../support/rejection.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
@@ -18,8 +17,6 @@ describe('a client whose password is replaced while it runs', () => {
   let admin: Redis;
   let username: string;
   let client: Redis;
-
-  before(ownServersOnly);
 
   before(async () => {
     server = await startRedis();

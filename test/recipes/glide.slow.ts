@@ -5,7 +5,6 @@ import {Redis} from 'ioredis';
 import {codeBlocks} from '../docs/support/code-blocks.js';
 import {compilePages} from '../docs/support/compiled-pages.js';
 import {rejectionOf} from '../support/rejection.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {loadPackage, PACKAGES} from './support/load-package.js';
@@ -21,8 +20,6 @@ describe('the locker for Valkey GLIDE that the reference shows', () => {
   let admin: Redis;
   let glide: {close(): void};
   let locker: Locker;
-
-  before(ownServersOnly);
 
   before(async () => {
     const blocks = codeBlocks.filter(({file}) => file === 'glide.ts');

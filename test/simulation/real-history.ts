@@ -4,7 +4,6 @@ import {setTimeout as pause} from 'node:timers/promises';
 
 import {newName} from '../support/names.js';
 import {keyOf, Nodes} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {Attempts} from './attempts.js';
 import {Dice} from './dice.js';
 
@@ -32,8 +31,6 @@ export function describeRealHistory(runMs: number): void {
   describe(`the fencing tokens that three servers give out in ${runMs} ms`, () => {
     let nodes: Nodes;
     const dice = new Dice(7);
-
-    before(ownServersOnly);
 
     beforeEach(async () => {
       nodes = await Nodes.start(3);

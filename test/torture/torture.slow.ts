@@ -1,9 +1,6 @@
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {shortRun} from './short-run.js';
 
 describe('processes during faults of one kind', () => {
-  before(ownServersOnly);
-
   it('never hold a lock at the same time when the holder is paused, which notices the loss when it continues', () =>
     shortRun('client-frozen', 12));
 

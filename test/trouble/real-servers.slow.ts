@@ -12,7 +12,6 @@ import {ProxiedPlace} from '../clients/support/proxied-place.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {startProxy} from '../support/servers/proxy.js';
 import {startCluster} from '../support/servers/start-cluster.js';
 import {startRedis} from '../support/servers/start-redis.js';
@@ -77,8 +76,6 @@ async function useEverything(locker: Locker): Promise<void> {
 
 for (const library of connecting) {
   describe(`trouble on real servers, with ${library.name}`, () => {
-    before(ownServersOnly);
-
     it('serves every call on a Redis that is 300 ms away, with jitter', async () => {
       await using server = await startRedis();
       await using proxy = await startProxy(server);

@@ -5,7 +5,6 @@ import {join} from 'node:path';
 import {promisify} from 'node:util';
 
 import {concurrentTests} from '../support/concurrent-tests.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {COMMAND_LINES} from './support/command-lines.js';
@@ -24,7 +23,6 @@ describe('programs for released versions', function () {
   let today: Version;
 
   // Each program begins with an empty server.
-  before(ownServersOnly);
 
   before(async () => {
     server = await startRedis();

@@ -3,7 +3,6 @@ import {Locker} from 'holdfast';
 
 import {MemoryNodes} from '../support/memory-nodes.js';
 import {at, Nodes, queueKeyOf} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {until} from '../support/until.js';
 import {IN_ORDER, serveLongQueue} from '../waiting/support/long-queue.js';
 import {built, releases} from './support/releases.js';
@@ -33,8 +32,7 @@ for (const release of releases.filter(({promises}) => promises.includes('stored 
       }
     });
 
-    it('needs no permission that the released versions did not need', async function () {
-      await ownServersOnly.call(this);
+    it('needs no permission that the released versions did not need', async () => {
       await using nodes = await Nodes.start(1);
       const admin = nodes.redis(0);
       await admin.call('ACL', 'SETUSER', 'locks', 'on', '>secret', ...PERMISSIONS.split(' '));

@@ -4,7 +4,6 @@ import type {Lock, Locker, Permit} from 'holdfast';
 
 import {at} from '../support/nodes.js';
 import {windowsOf} from '../rate-limit/support/simulated-limit.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {simulateSeeds} from '../simulation/simulate-seeds.js';
 import {killClient} from '../torture/faults.js';
@@ -108,8 +107,7 @@ for (const release of releases.filter(({promises}) => promises.includes('stored 
         });
       });
 
-      it(`keep every guarantee on ${layout} while some are killed`, async function () {
-        await ownServersOnly.call(this);
+      it(`keep every guarantee on ${layout} while some are killed`, async () => {
         const {violations, outcome} = await run({
           scenario: {
             name: 'killed',

@@ -6,13 +6,11 @@ import {Machine} from 'holdfast/testing';
 import {freshCopy} from '../support/fresh-copy.js';
 import {MemoryNodes} from '../support/memory-nodes.js';
 import {at, Nodes, queueKeyOf} from '../support/nodes.js';
-import {ownServersOnly} from '../support/servers/own-servers-only.js';
 import {until} from '../support/until.js';
 import {nextWarning} from '../support/warning.js';
 
 describe('where scripts may not publish', () => {
-  it('a waiter gets the lock, and a warning with the error of the server', async function () {
-    await ownServersOnly.call(this);
+  it('a waiter gets the lock, and a warning with the error of the server', async () => {
     await using nodes = await Nodes.start(1);
     await nodes.redis(0).call('ACL', 'SETUSER', 'default', '-publish');
     const {Locker: FreshLocker} = freshCopy();

@@ -1,6 +1,5 @@
 import {expect} from 'chai';
 
-import {ownServersOnly} from '../../support/servers/own-servers-only.js';
 import {runAndClose, type Result} from './check-library.js';
 import {Checks} from './checks.js';
 import type {Library} from './clients.js';
@@ -15,8 +14,6 @@ export interface Subject {
 
 /** Adds a test for each subject to the enclosing `describe`: that it passes the client checks. */
 export function itPassesTheChecks(subjects: readonly Subject[]): void {
-  before(ownServersOnly);
-
   // The HTTP server runs in this process, so one request takes many turns of the event loop. Beside
   // the checks of the other clients, those turns are too slow for the checks that measure time.
   checkTogether(subjects.filter(({library}) => !library.usesHttp));

@@ -2,7 +2,6 @@
 // their servers, so that one outage or fail-over serves dozens of clients.
 import {concurrentTests} from '../../support/concurrent-tests.js';
 import {Deferred} from '../../support/deferred.js';
-import {ownServersOnly} from '../../support/servers/own-servers-only.js';
 import {CommandLog} from './command-log.js';
 import {prepare, type Form} from './forms.js';
 import {PATIENCE_MS, Servers} from './servers.js';
@@ -70,8 +69,6 @@ export function describeColumn(
     this.timeout(5 * PATIENCE_MS);
     const scenes = new Map<string, Scene>();
     let prepared: readonly (Disposable | undefined)[] = [];
-
-    before(ownServersOnly);
 
     before(async () => {
       prepared = [...new Set(cells.map(({form}) => form.installed))].map((each) => prepare(each));

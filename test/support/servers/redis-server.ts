@@ -19,8 +19,6 @@ export type RedisServer = AsyncDisposable & {
   readonly port: number;
   /** The process ID on this machine, if there is one. */
   readonly pid: number | undefined;
-  /** Whether `kill`, `pause`, `resume` and `restart` work. They don't for servers of `REDIS_URLS`. */
-  readonly canFault: boolean;
   /** Stops the server and deletes its data. */
   stop(): Promise<void>;
   /** Sends SIGKILL. */

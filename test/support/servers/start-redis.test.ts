@@ -7,7 +7,6 @@ import {fileURLToPath} from 'node:url';
 
 import {until} from '../until.js';
 import {isGone, tracesOf, type Traces} from './is-gone.js';
-import {ownServersOnly} from './own-servers-only.js';
 import {ping} from './ping.js';
 import type {RedisServer} from './redis-server.js';
 import {startRedis} from './start-redis.js';
@@ -15,8 +14,6 @@ import {startRedis} from './start-redis.js';
 describe('a Redis server for tests', () => {
   let server: RedisServer;
   let redis: Redis;
-
-  before(ownServersOnly);
 
   beforeEach(async () => {
     server = await startRedis();
