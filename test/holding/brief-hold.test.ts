@@ -1,4 +1,3 @@
-// The release after a brief hold may wait for other requests. That must not change what it reports.
 import {expect} from 'chai';
 import {Locker, LockLostError} from 'holdfast';
 
@@ -18,6 +17,25 @@ describe('the release after a brief hold', () => {
     );
 
     expect(error).to.be.an.instanceOf(LockLostError);
+  });
+
+  it('reports a loss although a blocked event loop delays its reply beyond the TTL', async () => {
+    const process = nodes.start({ttlMs: 1000}, nodes.all.slice(0, 1));
+    await process.run((locker) => locker.using('warm-up', () => {}));
+    process.slow([0], {delayMs: 10});
+    const {machine, locker} = process;
+
+    const section = machine.run(() =>
+      locker.using('a', async () => {
+        await nodes.send('DEL', KEY);
+        setImmediate(() => machine.freeze());
+      }),
+    );
+    const failure = rejectionOf(section);
+    await nodes.clock.advance(1500);
+    machine.thaw();
+
+    expect(await nodes.clock.until(failure)).to.be.an.instanceOf(LockLostError);
   });
 
   it('adds no block of the event loop to `holdAtLeastMs`', async () => {
