@@ -2,7 +2,7 @@ import type {OwnCluster} from '../shared/cluster-scanners.js';
 import {handleFailuresOfAsking} from './asking.js';
 import {disconnect, isIoredisCluster, type IoredisCluster, type IoredisRedis} from './client.js';
 import {watchLogin, watchServerLogins} from './login.js';
-import {mastersOf} from './masters.js';
+import {mastersOf, withMasterLookUp} from './masters.js';
 import {CONNECT_ONCE} from './own-connection.js';
 import {sendFunctionOf} from './send.js';
 
@@ -30,7 +30,7 @@ export function openOwnCluster(
     get isOpen() {
       return own.status !== 'end';
     },
-    send: sendFunctionOf(own, {omitsKeyPrefix}),
+    send: withMasterLookUp(own, sendFunctionOf(own, {omitsKeyPrefix})),
     masters: () => mastersOf(own),
     close: () => disconnect(own),
   };
