@@ -14,6 +14,7 @@ import {startRedis} from '../support/servers/start-redis.js';
 import {startSentinel, type SentinelGroup} from '../support/servers/start-sentinel.js';
 import {sweep, sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
+import {closing} from './support/closing.js';
 import {
   ioredisPackages,
   isAtLeast,
@@ -29,7 +30,7 @@ const PASSWORD = 'secret';
 
 /** What the client libraries themselves need on a sentinel. */
 const CLIENT_PERMISSIONS = [
-  ...'-@all resetchannels +auth +hello +ping +client +psubscribe'.split(' '),
+  ...'-@all resetchannels +auth +hello +client +psubscribe'.split(' '),
   ...['get-master-addr-by-name', 'master', 'replicas', 'sentinels'].map((is) => `+sentinel|${is}`),
 ];
 
@@ -252,6 +253,34 @@ describe('a Sentinel client whose master has a password and whose sentinels have
         },
       );
     }
+  }
+});
+
+describe('a Sentinel client whose sentinels permit nothing without the login of the master', () => {
+  for (const {title, createSentinel} of sweepOfClients(nodeRedisPackages)) {
+    it(`is told of planned fail-overs, although it may not send PING, with ${title}`, async () => {
+      await using group = await startSentinel(SENTINEL_NAME, SILENCE_MS);
+      const {name, master, sentinels} = group;
+      const {host, port} = at(sentinels, 0);
+      const login = {username: 'app', password: PASSWORD};
+      const rules = ['on', `>${PASSWORD}`, 'allkeys', 'allchannels', '+@all', '-ping'];
+      for (const server of [master, ...sentinels])
+        await send(server, 'ACL', 'SETUSER', 'app', ...rules);
+      await send({host, port}, 'ACL', 'SETUSER', 'default', '-@all', '+client');
+      const client = createSentinel({
+        name,
+        sentinelRootNodes: [{host, port}],
+        nodeClientOptions: login,
+        sentinelClientOptions: login,
+      }).on('error', () => {});
+      await client.connect();
+      using _ = closing(() => client.destroy());
+
+      await using locker = new Locker(client);
+      await locker.using(newName(), () => {});
+
+      await untilSubscribed({host, port}, 'app', 3);
+    });
   }
 });
 

@@ -1,0 +1,96 @@
+// The sentinels are imitated, because the pauses of the watcher would take minutes in real time.
+import {SentinelWatcher} from '#internal/redis/clients/sentinel/sentinel-watcher.js';
+import type {SentinelConnection} from '#internal/redis/clients/sentinel/sentinel-watcher.js';
+import {expect} from 'chai';
+import {VirtualClock} from 'holdfast/testing';
+
+class Sentinel {
+  state: 'up' | 'down' | 'hanging' = 'up';
+  /** One function for each subscribed connection, which ends that connection. */
+  readonly subscribers = new Set<() => void>();
+
+  constructor(readonly host: string) {}
+
+  stop(): void {
+    this.state = 'down';
+    for (const end of this.subscribers) end();
+    this.subscribers.clear();
+  }
+
+  async connect(group: readonly Sentinel[]): Promise<SentinelConnection> {
+    if (this.state === 'down') throw new Error('connect ECONNREFUSED');
+    if (this.state === 'hanging') await new Promise(() => {});
+    const others = group.filter((each) => each !== this).map((each) => each.#facts);
+    let end: () => void;
+    return {
+      ended: new Promise((resolve) => (end = resolve)),
+      send: async (_, [list]) => (list === 'SENTINELS' ? others : []),
+      subscribe: async () => this.subscribers.add(end),
+    };
+  }
+
+  get #facts(): readonly string[] {
+    const flags = this.state === 'up' ? 'sentinel' : 's_down,sentinel,disconnected';
+    return ['ip', this.host, 'port', '26379', 'flags', flags];
+  }
+}
+
+describe('a sentinel that has restarted', () => {
+  let clock: VirtualClock;
+  let watcher: SentinelWatcher;
+  let first: Sentinel;
+  let second: Sentinel;
+  let restarted: Sentinel;
+  /** Where the only address that the client knows leads to. */
+  let behindService: Sentinel;
+
+  beforeEach(async () => {
+    clock = new VirtualClock().install();
+    const group = [new Sentinel('a'), new Sentinel('b'), new Sentinel('c')] as const;
+    [first, second, restarted] = group;
+    behindService = first;
+    watcher = new SentinelWatcher(
+      {
+        knownAddresses: () => ['service:26379'],
+        mayDiscover: true,
+        mapAddress: (address) => address,
+        connect: (address) =>
+          (group.find(({host}) => address === `${host}:26379`) ?? behindService).connect(group),
+        groupName: async () => 'main',
+        loginAdvice: '',
+      },
+      {onPromotion() {}, onPriorities() {}, isClientConnected: () => true},
+    );
+    await clock.advance(1000);
+    restarted.stop();
+    await clock.advance(70_000);
+    restarted.state = 'up';
+  });
+
+  afterEach(() => {
+    watcher.close();
+    clock[Symbol.dispose]();
+  });
+
+  it('is heard again within 5 s, however long it was away', async () => {
+    await clock.advance(5000);
+
+    expect(restarted.subscribers.size).to.equal(1);
+  });
+
+  it('is heard again if the one address of all sentinels leads to it', async () => {
+    behindService = restarted;
+    await clock.advance(60_000);
+
+    expect(restarted.subscribers.size).to.equal(1);
+  });
+
+  for (const [index, which] of ['first', 'second'].entries()) {
+    it(`is heard again while the ${which} sentinel hangs`, async () => {
+      (index === 0 ? first : second).state = 'hanging';
+      await clock.advance(60_000);
+
+      expect(restarted.subscribers.size).to.equal(1);
+    });
+  }
+});
