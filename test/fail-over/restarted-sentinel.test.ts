@@ -86,9 +86,9 @@ describe('a sentinel that has restarted', () => {
   });
 
   for (const [index, which] of ['first', 'second'].entries()) {
-    it(`is heard again while the ${which} sentinel hangs`, async () => {
+    it(`is heard again as soon while the ${which} sentinel hangs`, async () => {
       (index === 0 ? first : second).state = 'hanging';
-      await clock.advance(60_000);
+      await clock.advance(5000);
 
       expect(restarted.subscribers.size).to.equal(1);
     });
