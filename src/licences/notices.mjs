@@ -18,7 +18,9 @@ const RULE = '='.repeat(80);
  * @throws {Error} if a package has no licence file, because we may not ship it then.
  */
 export function noticesOf(modules) {
-  const files = [...new Set(modules)].filter((path) => PACKAGE_FOLDER.test(path)).toSorted();
+  // On Windows, the paths have backslashes.
+  const paths = modules.map((path) => path.replaceAll('\\', '/'));
+  const files = [...new Set(paths)].filter((path) => PACKAGE_FOLDER.test(path)).toSorted();
   const folders = new Set(files.map((path) => PACKAGE_FOLDER.exec(path)[0]));
 
   const sections = [];
