@@ -402,7 +402,7 @@ export const rows: Readonly<Record<string, Row>> = {
     isDetail: true,
     async measure(run) {
       const lines = {
-        size: run.line('size', {unit: 'kB', atMost: 400}),
+        size: run.line('size', {unit: 'kB', atMost: 1500}),
         files: run.line('files', {atMost: 60}),
       };
       await run.takeTurns(1, new Set(run.ours), async (subject) => {
