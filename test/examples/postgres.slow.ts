@@ -7,6 +7,7 @@ import {join} from 'node:path';
 import {freePort} from '../support/servers/free-port.js';
 import {Postgres} from '../support/servers/postgres.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
+import {startPgBouncer} from '../support/servers/start-pgbouncer.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
 import type {ExampleProcess} from './support/example-process.js';
@@ -81,11 +82,11 @@ describe('the example with PostgreSQL', function () {
     }, PATIENCE_MS);
 
   /** Pauses Ann's process after it has read the free seats, and lets Bob's process get the lock. */
-  async function pauseAnnsSale() {
+  async function pauseAnnsSale(env: NodeJS.ProcessEnv = {}) {
     // Bob's process starts first and so leads, because a paused leader could hold a claim too.
-    const other = await start({CHOOSE_MS: '0'});
+    const other = await start({...env, CHOOSE_MS: '0'});
     await other.npm.printed(/is the leader/);
-    const paused = await start();
+    const paused = await start(env);
     const ann = buy(paused, 'ann');
     await paused.npm.printed(/^Choosing a seat for ann/);
     paused.signal('SIGSTOP');
@@ -129,6 +130,17 @@ describe('the example with PostgreSQL', function () {
     expect(await ann).to.equal('500 internal error');
     expect(await tickets()).to.deep.equal(['bob|1']);
     expect(await buy(paused, 'ann')).to.equal('200 seat 2');
+  });
+
+  it('goes on without a holder that stays paused behind PgBouncer', async () => {
+    await using pooler = await startPgBouncer(database);
+    const {paused, ann, bob} = await pauseAnnsSale({DATABASE_URL: pooler.url});
+
+    const replyToBob = await bob;
+    paused.signal('SIGCONT');
+
+    expect([await ann, replyToBob]).to.deep.equal(['500 internal error', '200 seat 1']);
+    expect(await tickets()).to.deep.equal(['bob|1']);
   });
 
   it('lets a leader write nothing after a later leader has written', async () => {
