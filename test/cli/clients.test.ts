@@ -175,8 +175,8 @@ describe('the command line', function () {
       await running;
     });
 
-    together('exits with 69 when the connection is refused', () =>
-      expectAll(['redis://127.0.0.1:1'], 69, 'ECONNREFUSED'),
+    together('exits with 69 when the connection is refused', async () =>
+      expectAll([`redis://127.0.0.1:${await freePort()}`], 69, 'ECONNREFUSED'),
     );
 
     it('exits with 64 when the server does not have the database', async () => {
@@ -204,7 +204,7 @@ describe('the command line', function () {
       await using copy = await copyBeside();
       await installOld(copy.folder);
 
-      const one = await callMain([], ['who', 'x'], copy);
+      const one = await callMain([`redis://127.0.0.1:${await freePort()}`], ['who', 'x'], copy);
 
       expect(one.code).to.equal(69);
       expect(one.stderr).to.include('(ioredis 4.28.5 is too old)');

@@ -6,6 +6,7 @@ import {Redis} from 'ioredis';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
+import {freePort} from '../support/servers/free-port.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedisNodes} from '../support/servers/start-redis-nodes.js';
 import {startRedis} from '../support/servers/start-redis.js';
@@ -75,19 +76,20 @@ describe('the command line, when Redis cannot be used,', function () {
   const urlOf = (user: string, path = ''): string =>
     `redis://${user}127.0.0.1:${server.port}${path}`;
 
-  together('exits with 69 when the connection is refused', () =>
-    expectAll('redis://:secret@127.0.0.1:1', EXIT.unavailable, 'ECONNREFUSED'),
+  together('exits with 69 when the connection is refused', async () =>
+    expectAll(`redis://:secret@127.0.0.1:${await freePort()}`, EXIT.unavailable, 'ECONNREFUSED'),
   );
 
   together('exits with 69 from `run`, and names the address without the password', async () => {
-    const one = holdfast(['redis://user:secret@127.0.0.1:1'], ['run', 'x', '--', 'true']);
+    const address = `127.0.0.1:${await freePort()}`;
+    const one = holdfast([`redis://user:secret@${address}`], ['run', 'x', '--', 'true']);
 
     expect(await one.ended).to.equal(69);
-    expect(one.stderr).to.contain('redis://127.0.0.1:1').and.not.contain('secret');
+    expect(one.stderr).to.contain(`redis://${address}`).and.not.contain('secret');
   });
 
   together('says once why `demo` cannot use the given Redis', async () => {
-    const program = holdfast(['redis://127.0.0.1:1'], ['demo']);
+    const program = holdfast([`redis://127.0.0.1:${await freePort()}`], ['demo']);
 
     expect(await program.ended).to.equal(69);
     expect(program.stderr.match(/ECONNREFUSED/g)).to.have.lengthOf(1);

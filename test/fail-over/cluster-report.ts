@@ -7,8 +7,11 @@ import {setTimeout as pass} from 'node:timers/promises';
 import {connecting} from '../clients/support/clients.js';
 import {ProxiedCluster, tagsOf} from '../clients/support/proxied-cluster.js';
 import {at} from '../support/nodes.js';
+import {removeForeignAddresses} from '../support/servers/foreign-addresses.js';
 import type {Proxy} from '../support/servers/proxy.js';
 import {hideOwnWarnings} from '../support/warning.js';
+
+removeForeignAddresses();
 
 interface Stage {
   readonly proxies: readonly Proxy[];

@@ -6,8 +6,11 @@ import {text} from 'node:stream/consumers';
 import {fileURLToPath} from 'node:url';
 
 import {installed} from '../support/servers/find-redis.js';
+import {removeForeignAddresses} from '../support/servers/foreign-addresses.js';
 import {lostOf} from './support/counter.js';
 import type {Report} from './workers/planned.worker.js';
+
+removeForeignAddresses();
 
 const WORKER = fileURLToPath(new URL('workers/planned.worker.js', import.meta.url));
 

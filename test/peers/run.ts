@@ -13,6 +13,9 @@ import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
 import {compareVersions} from '../support/compare-versions.js';
+import {removeForeignAddresses} from '../support/servers/foreign-addresses.js';
+
+removeForeignAddresses();
 
 const execute = promisify(execFile);
 

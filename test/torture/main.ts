@@ -1,9 +1,12 @@
 import {parseArgs} from 'node:util';
 
+import {removeForeignAddresses} from '../support/servers/foreign-addresses.js';
 import {combinations, repeat} from './combinations.js';
 import {real} from './real.js';
 import {SUBJECTS} from './subjects.js';
 import {virtual} from './virtual.js';
+
+removeForeignAddresses();
 
 const {values} = parseArgs({
   options: {

@@ -51,7 +51,9 @@ function ofTestServers({code}: CodeBlock): string {
   return code.replaceAll(/new Redis\([^()]*\)/g, () => {
     const node = clients % NODES;
     clients += 1;
-    return `new Redis(process.env['REDIS_${node}'] ?? '')`;
+    // Without an address, the client would connect to the developer's localhost:6379.
+    const fail = `process.getBuiltinModule('node:assert').fail('REDIS_${node} is not set')`;
+    return `new Redis(process.env['REDIS_${node}'] ?? ${fail})`;
   });
 }
 
