@@ -86,7 +86,7 @@ describe('a sentinel that has restarted', () => {
   });
 
   for (const [index, which] of ['first', 'second'].entries()) {
-    it(`is heard again as soon while the ${which} sentinel hangs`, async () => {
+    it(`is heard again within 5 s while the ${which} sentinel hangs`, async () => {
       (index === 0 ? first : second).state = 'hanging';
       await clock.advance(5000);
 
