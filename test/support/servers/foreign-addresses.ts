@@ -9,8 +9,8 @@ const TEST_SETTINGS = new Set(['TEST_REDIS', 'TEST_REDIS_IMAGE']);
 
 /**
  * Removes the developer's servers from the environment, so that no child process inherits them.
- * Each program that a script of package.json starts must call this function first. A worker must
- * not call it, because its variables name the servers of its test.
+ * Each program that starts tests or benchmarks must call this function first. A `.worker.ts` file
+ * must not call it, because its variables name the servers of its test.
  */
 export function removeForeignAddresses(): void {
   for (const name of Object.keys(process.env)) {
