@@ -25,3 +25,20 @@ export interface CallsByToken<Lock> {
   /** Ends a lock of this locker as lost if Redis says that the lock is gone. Never rejects. */
   verify(lock: Lock): Promise<void>;
 }
+
+export interface ScopedOptions {
+  /** Stands for one `Redlock` object. options/request.ts says what a scope does. */
+  readonly scope: object;
+  readonly ttlMs: number;
+  readonly keepAlive: boolean;
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+}
+
+export interface RedlockHost<Lock> {
+  readonly byToken: CallsByToken<Lock>;
+  acquire(names: readonly string[], options: ScopedOptions): Promise<Lock>;
+  tryAcquire(names: readonly string[], options: ScopedOptions): Promise<Lock | undefined>;
+  /** Calls `listener` with the names of each lock that is released or lost. */
+  onEnded(listener: (names: readonly string[]) => void): void;
+}
