@@ -31,6 +31,7 @@ const TEST_FILES = [
   'clients/replicas.test.js',
   'clients/cluster-stand-ins.slow.js',
   'clients/key-prefix.test.js',
+  'clients/private-members.test.js',
   'peers/projects.js',
 ].map((file) => `.cache/test/${file}`);
 
