@@ -1,5 +1,6 @@
-// The chart of the README: for each headline, a panel with a bar for each library. The background
-// is transparent, and all colours are mid-tones, so the chart is legible on a light and a dark page.
+// The chart of docs/comparison.md: for each headline, a panel with a bar for each library. The
+// background is transparent, and all colours are mid-tones, so the chart is legible on a light and
+// a dark page.
 import {loadFrom} from '../test/support/load-from.js';
 import {isMoreBetter, numberText} from './figures.js';
 import {ALL_LIBRARIES, bestOf, type PublishedLine} from './published.js';

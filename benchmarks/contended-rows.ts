@@ -113,7 +113,7 @@ const shareLine = (run: Run): Line =>
   run.line('turns of the slowest ÷ the fastest', {atLeast: 0.9, isDetail: true});
 
 interface TurnsAndWaits extends Omit<Contended, 'lines'> {
-  /** The target for the turns, and what README.md calls the row. */
+  /** The target for the turns, and what the chart calls the row. */
   readonly goal?: Pick<Goal, 'atLeast' | 'headline'>;
   /** The lines that the row has besides turns and waits. */
   readonly lines?: Contended['lines'];

@@ -10,7 +10,7 @@ export interface Goal {
   readonly over?: string;
   readonly atMost?: number | undefined;
   readonly atLeast?: number | undefined;
-  /** What README.md calls this line. @defaultValue the line is only in docs/comparison.md */
+  /** What the chart and its table call this line. @defaultValue the line is in neither */
   readonly headline?: string | undefined;
   /** Whether the pages leave this line out, and only the terminal shows it. @defaultValue false */
   readonly isDetail?: boolean;

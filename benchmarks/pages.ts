@@ -1,5 +1,6 @@
 // Writes the figures of a report, and how they were measured, into README.md and docs/comparison.md.
 import {readFileSync, writeFileSync} from 'node:fs';
+import {basename} from 'node:path';
 
 import {replacePart} from '../test/docs/support/pages.js';
 import {scenarioOf} from '../test/torture/scenarios.js';
@@ -56,17 +57,16 @@ export function writePages(folder: string, published: Published, faults: FaultCo
     replacePart(folder + page, part, blocks.join('\n\n'));
 
   writeFileSync(ROOT + folder + CHART, drawChart(headlines));
+  write(README, 'summary', summaryOf(headlines));
   write(
-    README,
+    COMPARISON,
     'headlines',
-    `![The figures of the table below as bars](${CHART})`,
+    `![The figures of the table below as bars](${basename(CHART)})`,
     tableOf(
       [...ALL_LIBRARIES, 'holdfast is'],
       headlines.map((line) => cellsOf(line, ALL_LIBRARIES, line.headline).concat(verdictOf(line))),
     ),
-    networkOf(headlines),
   );
-
   write(COMPARISON, 'measured', circumstancesOf(published));
   write(
     COMPARISON,
@@ -95,6 +95,26 @@ function tableOfRows(libraries: readonly string[], measured: readonly MeasuredRo
     [[`**${row.title}**`]].concat(lines.map((line) => cellsOf(line, libraries))),
   );
   return tableOf(libraries, body);
+}
+
+/** Returns the few sentences that the README has about speed. */
+function summaryOf(headlines: readonly PublishedLine[]): string {
+  const lineOf = (headline: string): PublishedLine => {
+    const line = headlines.find((each) => each.headline === headline);
+    if (line === undefined) throw new Error(`Expected a line with the headline "${headline}"`);
+    return line;
+  };
+  const verdict = (headline: string): string => verdictOf(lineOf(headline));
+  const longestWait = (...libraries: readonly string[]): string =>
+    numberText(bestOf(lineOf('16 processes, 1 task each: longest wait'), ...libraries) ?? 0);
+
+  return oneLine(`Next to the fastest other library, holdfast is
+    ${verdict('HTTP server, a lock for each request')} in an HTTP server that acquires a lock for
+    each request, and ${verdict('one free lock, Redis on the same machine')} for a single free lock
+    on a local Redis. When 16 processes compete for one lock, holdfast is
+    ${verdict('16 processes, 1 task each: turns')}, and its longest wait is
+    ${longestWait('holdfast')} ms. With the other libraries at their fastest settings, that wait is
+    ${longestWait(...LOCK_LIBRARIES.slice(1))} ms or more.`);
 }
 
 /** Says what the proxy really adds, which is more than its timers are set to. */

@@ -39,7 +39,7 @@ async function expectToLock(compatibilityFlags: readonly string[]): Promise<void
   await using server = await startRedis();
   const {url, stop} = await startRestServer(server);
   const [, contents = ''] =
-    /^### Edge functions\n[^]*?^```ts\n([^]*?)^```$/m.exec(read('docs/production.md')) ?? [];
+    /^## Edge functions\n[^]*?^```ts\n([^]*?)^```$/m.exec(read('docs/serverless.md')) ?? [];
   const {build}: {build: Build} = await load('esbuild', '0.28.2');
   const {outputFiles} = await build({
     stdin: {contents, loader: 'ts', resolveDir: ROOT},

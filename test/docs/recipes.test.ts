@@ -18,7 +18,7 @@ describe('the recipes', () => {
   let programs: Programs;
 
   before(async () => {
-    const blocks = codeBlocks.filter(({place}) => place.startsWith('docs/recipes.md'));
+    const blocks = codeBlocks.filter(({place}) => /^docs\/(?:cron|recipes)\.md/.test(place));
     folder = await transpilePages(
       'recipes',
       blocks.filter(({needsPackages}) => !needsPackages),
