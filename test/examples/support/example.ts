@@ -1,4 +1,4 @@
-import {cp, mkdtemp, readFile, rename, rm, writeFile} from 'node:fs/promises';
+import {cp, mkdtemp, readFile, rm, writeFile} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
 import {basename, delimiter, join} from 'node:path';
 
@@ -42,8 +42,7 @@ export class Example implements AsyncDisposable {
       });
       await example.#replaceVersions(versions);
       const tarball = await packInto(example.folder);
-      await rename(join(example.folder, tarball), join(example.folder, 'holdfast.tgz'));
-      await example.run(['install', '--prefer-offline', '--no-audit', '--no-fund']);
+      await example.run(['install', `./${tarball}`, '--prefer-offline', '--no-audit', '--no-fund']);
       return example;
     } catch (error) {
       await example[Symbol.asyncDispose]();
