@@ -1,6 +1,9 @@
 // The sentinels are imitated, because the pauses of the watcher would take minutes in real time.
 import {SentinelWatcher} from '#internal/redis/clients/sentinel/sentinel-watcher.js';
-import type {SentinelConnection} from '#internal/redis/clients/sentinel/sentinel-watcher.js';
+import type {
+  SentinelAccess,
+  SentinelConnection,
+} from '#internal/redis/clients/sentinel/sentinel-watcher.js';
 import {expect} from 'chai';
 import {VirtualClock} from 'holdfast/testing';
 
@@ -44,7 +47,7 @@ describe('a sentinel that has restarted', () => {
   /** Where the only address that the client knows leads to. */
   let behindService: Sentinel;
 
-  beforeEach(async () => {
+  async function restartWhileWatching(access: Partial<SentinelAccess> = {}): Promise<void> {
     clock = new VirtualClock().install();
     const group = [new Sentinel('a'), new Sentinel('b'), new Sentinel('c')] as const;
     [first, second, restarted] = group;
@@ -58,6 +61,7 @@ describe('a sentinel that has restarted', () => {
           (group.find(({host}) => address === `${host}:26379`) ?? behindService).connect(group),
         groupName: async () => 'main',
         loginAdvice: '',
+        ...access,
       },
       {onPromotion() {}, onPriorities() {}, isClientConnected: () => true},
     );
@@ -65,7 +69,7 @@ describe('a sentinel that has restarted', () => {
     restarted.stop();
     await clock.advance(70_000);
     restarted.state = 'up';
-  });
+  }
 
   afterEach(() => {
     watcher.close();
@@ -73,20 +77,32 @@ describe('a sentinel that has restarted', () => {
   });
 
   it('is heard again within 5 s, however long it was away', async () => {
+    await restartWhileWatching();
     await clock.advance(5000);
 
     expect(restarted.subscribers.size).to.equal(1);
   });
 
   it('is heard again if the one address of all sentinels leads to it', async () => {
+    await restartWhileWatching();
     behindService = restarted;
     await clock.advance(60_000);
 
     expect(restarted.subscribers.size).to.equal(1);
   });
 
+  it('is heard again within 5 s if the only other sentinel with its own address hangs', async () => {
+    const addresses = ['service:26379', 'b:26379', 'c:26379'];
+    await restartWhileWatching({mayDiscover: false, knownAddresses: () => addresses});
+    second.state = 'hanging';
+    await clock.advance(5000);
+
+    expect(restarted.subscribers.size).to.equal(1);
+  });
+
   for (const [index, which] of ['first', 'second'].entries()) {
     it(`is heard again within 5 s while the ${which} sentinel hangs`, async () => {
+      await restartWhileWatching();
       (index === 0 ? first : second).state = 'hanging';
       await clock.advance(5000);
 
