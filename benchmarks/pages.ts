@@ -18,7 +18,7 @@ import {
 import {rows} from './rows.js';
 import type {Row} from './run.js';
 import {ROOT} from './setup.js';
-import {TWO_PINGS} from './subjects.js';
+import {libraryOf, TWO_PINGS} from './subjects.js';
 
 export const README = 'README.md';
 export const COMPARISON = 'docs/comparison.md';
@@ -92,9 +92,23 @@ const methodsOf = (measured: readonly MeasuredRow[]): string[] =>
 /** Returns a table in which the lines of each row stand below the row's title. */
 function tableOfRows(libraries: readonly string[], measured: readonly MeasuredRow[]): string {
   const body = measured.flatMap(({row, lines}) =>
-    [[`**${row.title}**`]].concat(lines.map((line) => cellsOf(line, libraries))),
+    [[`**${row.title}**`]].concat(
+      lines
+        .flatMap((line) =>
+          row.showsDefaultClients === true && isMoreBetter(line)
+            ? [line, withDefaultClients(line)]
+            : line,
+        )
+        .map((line) => cellsOf(line, libraries)),
+    ),
   );
   return tableOf(libraries, body);
+}
+
+/** Returns a line without the figures that the peers have reached with other settings. */
+function withDefaultClients(line: PublishedLine): PublishedLine {
+  const medians = Object.entries(line.medians).filter(([name]) => name === libraryOf(name));
+  return {...line, label: 'the same with default clients', medians: Object.fromEntries(medians)};
 }
 
 /** Returns the few sentences that the README has about speed. */
@@ -108,10 +122,13 @@ function summaryOf(headlines: readonly PublishedLine[]): string {
   const longestWait = (...libraries: readonly string[]): string =>
     numberText(bestOf(lineOf('16 processes, 1 task each: longest wait'), ...libraries) ?? 0);
 
-  return oneLine(`Next to the fastest other library, holdfast is
-    ${verdict('HTTP server, a lock for each request')} in an HTTP server that acquires a lock for
-    each request, and ${verdict('one free lock, Redis on the same machine')} for a single free lock
-    on a local Redis. When 16 processes compete for one lock, holdfast is
+  const server = lineOf('HTTP server, a lock for each request');
+
+  return oneLine(`In an HTTP server that acquires a lock for each request, holdfast is
+    ${verdictOf(server)} next to the fastest other library with auto-pipelining, and
+    ${verdictOf(withDefaultClients(server))} if all use a default client. For a single free lock on
+    a local Redis, holdfast is ${verdict('one free lock, Redis on the same machine')}.
+    When 16 processes compete for one lock, holdfast is
     ${verdict('16 processes, 1 task each: turns')}, and its longest wait is
     ${longestWait('holdfast')} ms. With the other libraries at their fastest settings, that wait is
     ${longestWait(...LOCK_LIBRARIES.slice(1))} ms or more.`);

@@ -12,6 +12,8 @@ export interface Row {
   readonly isDetail?: boolean;
   /** Whether the row compares rate limits, and not locks. @defaultValue false */
   readonly isAboutRateLimits?: boolean;
+  /** Whether the pages also show each rate with the peers' default clients. @defaultValue false */
+  readonly showsDefaultClients?: boolean;
   /** What docs/comparison.md says about the settings of this row, in whole sentences. */
   readonly method?: string;
   measure(run: Run): Promise<unknown>;

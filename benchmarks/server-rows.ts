@@ -16,6 +16,7 @@ const TURNS = 10;
 
 export const serverLocks: Row = {
   title: 'An HTTP server takes a free lock for each request',
+  showsDefaultClients: true,
   method: `The HTTP server uses \`node:http\`, and has a process of its own. Each library is
     measured in ${REPETITIONS} such processes, one after the other. Each of ${CONNECTIONS}
     keep-alive connections sends its next request as soon as it has a response. The server, its
@@ -42,6 +43,7 @@ export const serverLocks: Row = {
 
 export const serverChecks: Row = {
   title: 'An HTTP server checks a rate limit for each request',
+  showsDefaultClients: true,
   isAboutRateLimits: true,
   method: `The HTTP server is the same as [for locks](#method). Its requests go to 10,000 names in
     turn, and none is refused.`,
