@@ -124,10 +124,10 @@ function summaryOf(headlines: readonly PublishedLine[]): string {
 
   const server = lineOf('HTTP server, a lock for each request');
 
-  return oneLine(`In an HTTP server that acquires a lock for each request, holdfast is
-    ${verdictOf(server)} next to the fastest other library with auto-pipelining, and
-    ${verdictOf(withDefaultClients(server))} if all use a default client. For a single free lock on
-    a local Redis, holdfast is ${verdict('one free lock, Redis on the same machine')}.
+  return oneLine(`These ratios compare holdfast with the fastest other library. In an HTTP server that
+    acquires a lock for each request, holdfast is ${verdictOf(withDefaultClients(server))} with
+    default clients, and ${verdictOf(server)} if the others use auto-pipelining. For a single free
+    lock on a local Redis, holdfast is ${verdict('one free lock, Redis on the same machine')}.
     When 16 processes compete for one lock, holdfast is
     ${verdict('16 processes, 1 task each: turns')}, and its longest wait is
     ${longestWait('holdfast')} ms. With the other libraries at their fastest settings, that wait is

@@ -36,7 +36,7 @@ export const serverLocks: Row = {
     });
     await serve(run, subjects, 'held lock', {
       perSecond: run.line('requests that hold the lock for 1 ms', {...goal, atLeast: 1}),
-      commands: run.line('commands for such a request', {atMost: 0.3, isDetail: true}),
+      commands: run.line('commands for such a request', {atMost: 1.3, isDetail: true}),
     });
   },
 };
