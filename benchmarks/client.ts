@@ -2,7 +2,7 @@
 // two commands written by hand. Prints the median of each turn, in µs.
 import type * as Holdfast from 'holdfast';
 
-import {libraries} from '../test/clients/support/clients.js';
+import {libraries} from '../test/support/clients/clients.js';
 import {median} from './figures.js';
 import {COMPARE_AND_DELETE} from './subjects.js';
 

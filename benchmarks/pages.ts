@@ -2,8 +2,8 @@
 import {readFileSync, writeFileSync} from 'node:fs';
 import {basename} from 'node:path';
 
-import {replacePart} from '../test/docs/support/pages.js';
-import {scenarioOf} from '../test/torture/scenarios.js';
+import {replacePart} from '../test/support/pages/pages.js';
+import {scenarioOf} from '../test/system/torture/scenarios.js';
 import {drawChart} from './chart.js';
 import {FAULTS_METHOD, type FaultCounts} from './faults.js';
 import {isMoreBetter, numberText} from './figures.js';

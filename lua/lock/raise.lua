@@ -2,7 +2,7 @@
 --
 -- The token must still own the lock, and the counter must still be what this node has replied.
 -- Otherwise another holder may have had the lock in between, with a fencing token that the raised
--- one is not known to exceed. test/model/fencing.pml shows that both checks are needed.
+-- one is not known to exceed. test/system/model/fencing.pml shows that both checks are needed.
 --
 -- KEYS[1..n]  for each lock: its key and its fencing counter
 -- ARGV[1]     counterTtlMs: TTL of the counters

@@ -12,7 +12,7 @@ import {slotOf} from '../support/slot-of.js';
 import {cluster} from '../support/topologies.js';
 import {until} from '../support/until.js';
 import {callMain} from './support/call-main.js';
-import {newCertificate, type Certificate} from './support/certificate.js';
+import {newCertificate, type Certificate} from '../support/servers/certificate.js';
 import {copiesWithEachClient, PACKAGES} from './support/each-client.js';
 import {holdfast} from './support/holdfast.js';
 

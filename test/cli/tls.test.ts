@@ -11,7 +11,7 @@ import {PortTakenError} from '../support/servers/redis-process.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
 import {callMain} from './support/call-main.js';
-import {newCertificate, type Certificate} from './support/certificate.js';
+import {newCertificate, type Certificate} from '../support/servers/certificate.js';
 import {copyBeside, holdfast} from './support/holdfast.js';
 
 // The bus of a Cluster listens 10 000 above the TLS port, where another socket may be.

@@ -9,7 +9,7 @@ import {promisify} from 'node:util';
 import {BIN} from '../cli/support/holdfast.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
-import {section} from './support/pages.js';
+import {section} from '../support/pages/pages.js';
 
 const MACHINES = 5;
 

@@ -6,7 +6,7 @@ import {promisify} from 'node:util';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {sweep} from '../support/sweeps.js';
-import {ROOT} from './support/pages.js';
+import {ROOT} from '../support/pages/pages.js';
 
 const run = promisify(execFile);
 

@@ -1,13 +1,13 @@
 import {expect} from 'chai';
 import {Redis} from 'ioredis';
 
-import {Project} from '../package/support/project.js';
+import {Project} from '../support/project.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {sweep} from '../support/sweeps.js';
 import {until} from '../support/until.js';
-import {codeBlocks} from './support/code-blocks.js';
-import {read} from './support/pages.js';
-import {Programs, type Program} from './support/programs.js';
+import {codeBlocks} from '../support/pages/code-blocks.js';
+import {read} from '../support/pages/pages.js';
+import {Programs, type Program} from '../support/pages/programs.js';
 
 const PAGE = 'docs/getting-started.md';
 const KEY = 'lock:printer';

@@ -9,9 +9,9 @@ import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {skipInSample, sweep} from '../support/sweeps.js';
 import {until} from '../support/until.js';
-import {codeBlocks, type CodeBlock} from './support/code-blocks.js';
-import {environmentOf, installedCopyOf, transpilePages} from './support/compiled-pages.js';
-import {Programs} from './support/programs.js';
+import {codeBlocks, type CodeBlock} from '../support/pages/code-blocks.js';
+import {environmentOf, installedCopyOf, transpilePages} from '../support/pages/compiled-pages.js';
+import {Programs} from '../support/pages/programs.js';
 
 type RenderThumbnail = (
   locker: Locker,

@@ -7,8 +7,8 @@ import {startProxy, type Proxy} from '../support/servers/proxy.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
-import {codeBlocks} from './support/code-blocks.js';
-import {transpilePages} from './support/compiled-pages.js';
+import {codeBlocks} from '../support/pages/code-blocks.js';
+import {transpilePages} from '../support/pages/compiled-pages.js';
 
 type CreateLoader = <T>(locker: Locker, load: () => Promise<T>) => () => Promise<T>;
 type RebuildRoute = (locker: Locker, rebuild: () => Promise<void>) => Promise<Response>;

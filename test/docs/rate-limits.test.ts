@@ -9,8 +9,8 @@ import {setImmediate as nextTurn} from 'node:timers/promises';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
-import {codeBlocks, type CodeBlock} from './support/code-blocks.js';
-import {transpilePages} from './support/compiled-pages.js';
+import {codeBlocks, type CodeBlock} from '../support/pages/code-blocks.js';
+import {transpilePages} from '../support/pages/compiled-pages.js';
 
 interface Recipes {
   admit(locker: Locker, userId: string, response: ServerResponse): Promise<boolean>;

@@ -5,9 +5,9 @@ import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {skipInSample} from '../support/sweeps.js';
 import {until} from '../support/until.js';
-import {codeBlocks} from './support/code-blocks.js';
-import {environmentOf, installedCopyOf, transpilePages} from './support/compiled-pages.js';
-import {Programs, type Program} from './support/programs.js';
+import {codeBlocks} from '../support/pages/code-blocks.js';
+import {environmentOf, installedCopyOf, transpilePages} from '../support/pages/compiled-pages.js';
+import {Programs, type Program} from '../support/pages/programs.js';
 
 const fenceOf = ({lines}: Program): number => Number(/active as (\d+)/.exec(lines.join('\n'))?.[1]);
 

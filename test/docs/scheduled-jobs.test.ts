@@ -10,9 +10,9 @@ import {startRedis} from '../support/servers/start-redis.js';
 import {rejectionOf} from '../support/rejection.js';
 import {skipInSample} from '../support/sweeps.js';
 import {until} from '../support/until.js';
-import {codeBlocks, type CodeBlock} from './support/code-blocks.js';
-import {environmentOf, installedCopyOf, transpilePages} from './support/compiled-pages.js';
-import {Programs, type Program} from './support/programs.js';
+import {codeBlocks, type CodeBlock} from '../support/pages/code-blocks.js';
+import {environmentOf, installedCopyOf, transpilePages} from '../support/pages/compiled-pages.js';
+import {Programs, type Program} from '../support/pages/programs.js';
 
 const PATIENCE_MS = 20_000;
 

@@ -9,8 +9,8 @@ import {freePort} from '../support/servers/free-port.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
-import {codeBlocks} from './support/code-blocks.js';
-import {transpilePages} from './support/compiled-pages.js';
+import {codeBlocks} from '../support/pages/code-blocks.js';
+import {transpilePages} from '../support/pages/compiled-pages.js';
 
 interface Token {
   readonly accessToken: string;

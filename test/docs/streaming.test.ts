@@ -12,9 +12,9 @@ import {startRedis} from '../support/servers/start-redis.js';
 import {rejectionOf} from '../support/rejection.js';
 import {skipInSample} from '../support/sweeps.js';
 import {until} from '../support/until.js';
-import {blocksWithImports, withTimeoutOfTest} from './support/code-blocks.js';
-import {environmentOf, transpilePages} from './support/compiled-pages.js';
-import {isListening, Programs, type Program} from './support/programs.js';
+import {blocksWithImports, withTimeoutOfTest} from '../support/pages/code-blocks.js';
+import {environmentOf, transpilePages} from '../support/pages/compiled-pages.js';
+import {isListening, Programs, type Program} from '../support/pages/programs.js';
 
 const PERMITS = 5;
 const PATIENCE_MS = 20_000;

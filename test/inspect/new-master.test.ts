@@ -2,15 +2,15 @@ import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 
-import {connecting} from '../clients/support/clients.js';
-import {placeOf} from '../clients/support/place.js';
+import {connecting} from '../support/clients/clients.js';
+import {placeOf} from '../support/clients/place.js';
 import {at} from '../support/nodes.js';
 import {startCluster} from '../support/servers/start-cluster.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {slotOf} from '../support/slot-of.js';
 import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
-import {namesOf} from './support/listed.js';
+import {namesOf} from '../support/listed.js';
 
 describe('list, on a Cluster', () => {
   it('opens no connection while the masters stay, and finds a master that has joined', async () => {

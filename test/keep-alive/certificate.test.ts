@@ -4,8 +4,8 @@ import {Redis} from 'ioredis';
 import {readFileSync} from 'node:fs';
 import tls from 'node:tls';
 
-import {newCertificate} from '../cli/support/certificate.js';
-import {closing} from '../clients/support/closing.js';
+import {newCertificate} from '../support/servers/certificate.js';
+import {closing} from '../support/clients/closing.js';
 import {freePort} from '../support/servers/free-port.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';

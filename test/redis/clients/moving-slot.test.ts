@@ -1,0 +1,205 @@
+import {fenceKey, queueKey} from '#internal/protocol/keys.js';
+import {expect} from 'chai';
+import {Locker} from 'holdfast';
+import {Cluster, Redis} from 'ioredis';
+import {EventEmitter, once} from 'node:events';
+
+import {newName} from '../../support/names.js';
+import {at, keyOf} from '../../support/nodes.js';
+import {sweepOfClients} from '../../support/sweeps.js';
+import {oneNode} from '../../support/topologies.js';
+import {startCluster, type RedisCluster} from '../../support/servers/start-cluster.js';
+import {rejectionOf} from '../../support/rejection.js';
+import {slotOf} from '../../support/slot-of.js';
+import {until} from '../../support/until.js';
+import {libraries} from '../../support/clients/clients.js';
+import {atLeastOne} from '../../support/clients/place.js';
+
+describe('locks whose slot a Cluster is moving to another server', () => {
+  let cluster: RedisCluster;
+  let servers: readonly Redis[];
+
+  before(async () => {
+    cluster = await startCluster();
+    servers = cluster.nodes.map(({url}) => new Redis(url));
+  });
+
+  after(async () => {
+    for (const server of servers ?? []) server.disconnect();
+    await cluster?.stop();
+  });
+
+  for (const library of sweepOfClients(libraries).filter(({topologies}) =>
+    topologies.includes('Cluster'),
+  )) {
+    it(`can be released, acquired and extended, with ${library.name}`, async () => {
+      const {nodes} = cluster;
+      const place = {topology: 'Cluster', masters: nodes, stop: async () => {}} as const;
+      const {client, close} = await library.open({...place, addresses: atLeastOne(nodes)});
+      await using locker = new Locker(client);
+      const tag = `{${newName()}}`;
+      const [held, moved, kept] = [
+        await locker.acquire(`${tag}:held`),
+        await locker.acquire(`${tag}:moved`),
+        await locker.acquire(`${tag}:kept`),
+      ];
+      const move = await beginMove(slotOf(tag));
+      await move.moveKeys(`lock:${tag}:moved`);
+
+      const isReleased = await held.release();
+      const free = await locker.acquire(`${tag}:free`);
+      const again = await locker.tryAcquire(`${tag}:free`);
+      await Promise.all([moved.extend(), kept.extend()]);
+      const released = [isReleased, await free.release()];
+      const next = await locker.acquire(`${tag}:free`);
+      await next.release();
+      const counting = kept.guard.run([['INCR', `${tag}:sold`]]);
+      await move.end();
+      await using other = new Locker(client);
+      const last = await other.acquire(`${tag}:free`);
+
+      expect(await counting).to.deep.equal([1]);
+      expect(again).to.equal(undefined);
+      expect(released).to.deep.equal([true, true]);
+      expect(next.fence).to.be.above(free.fence);
+      expect(last.fence).to.be.above(next.fence);
+      for (const lock of [moved, kept, last]) expect(await lock.release()).to.equal(true);
+      await close();
+    });
+  }
+
+  // `redis` passes the refusal of a script on, and ioredis hides it.
+  for (const library of libraries.filter(({name}) => /^(?:io)?redis 6$/.test(name))) {
+    it(`keep the result of once for other processes, with ${library.name}`, async () => {
+      const {nodes} = cluster;
+      const place = {topology: 'Cluster', masters: nodes, stop: async () => {}} as const;
+      const {client, close} = await library.open({...place, addresses: atLeastOne(nodes)});
+      const [one, other] = [new Locker(client), new Locker(client)];
+      const name = `{${newName()}}`;
+      let move: Move | undefined;
+      const work = async (): Promise<string> => {
+        move = await beginMove(slotOf(name));
+        return 'first';
+      };
+
+      await one.once(name, work, {keepMs: 60_000});
+      const result = await other.once(name, () => 'second');
+
+      await move?.end();
+      await Promise.all([one.close(), other.close()]);
+      await close();
+      expect(result).to.equal('first');
+    });
+  }
+
+  it('are extended while their fencing counters are on the other server', async () => {
+    const client = new Cluster(cluster.nodes.map(({url}) => url));
+    const locker = new Locker(client);
+    const tag = `{${newName()}}`;
+    const several = await locker.acquire([`${tag}:a`, `${tag}:b`]);
+    const reader = await locker.acquire(`${tag}:c`, {mode: 'shared'});
+    const move = await beginMove(slotOf(tag));
+    await move.moveKeys(...['a', 'c'].map((name) => fenceKey(keyOf(`${tag}:${name}`))));
+
+    await Promise.all([several.extend(60_000), reader.extend(60_000)]);
+
+    expect(Math.min(several.remainingMs, reader.remainingMs)).to.be.above(30_000);
+    await move.end();
+    await locker.close();
+    client.disconnect();
+  });
+
+  it('are not granted to a waiter that has left', async () => {
+    const clients = [0, 1].map(() => new Cluster(cluster.nodes.map(({url}) => url)));
+    const [holder, waiter] = clients.map((client) => new Locker(client)) as [Locker, Locker];
+    const tag = `{${newName()}}`;
+    const [lock, moved] = [await holder.acquire(tag), await holder.acquire(`${tag}:moved`)];
+    const queue = queueKey(keyOf(tag));
+    const leaving = new AbortController();
+    const waiting = rejectionOf(waiter.acquire(tag, {signal: leaving.signal}));
+    await until(async () => (await holder.inspect(tag)).waiters === 1);
+    const move = await beginMove(slotOf(tag));
+    await move.moveKeys(keyOf(tag));
+
+    // Redis itself would delete the queue after two seconds.
+    await Promise.all(servers.map((server) => server.persist(queue).catch(() => 0)));
+
+    leaving.abort();
+
+    const queued = async (): Promise<number> => {
+      const lengths = await Promise.all(servers.map((server) => server.hlen(queue).catch(() => 0)));
+      return Math.max(...lengths);
+    };
+    await until(async () => (await queued()) === 0);
+    await waiting;
+    await move.end();
+    for (const each of [lock, moved]) expect(await each.release()).to.equal(true);
+    await Promise.all([holder.close(), waiter.close()]);
+    for (const client of clients) client.disconnect();
+  });
+
+  /** Begins to move a slot that has keys to another server. */
+  async function beginMove(slot: number): Promise<Move> {
+    // The servers are asked, because an earlier test may have moved the same slot.
+    const counts = await Promise.all(
+      servers.map((server) => server.cluster('COUNTKEYSINSLOT', slot)),
+    );
+    const from = counts.findIndex((count) => count > 0);
+    const to = (from + 1) % servers.length;
+    const [source, target] = [at(servers, from), at(servers, to)];
+    const [sourceId, targetId] = [await idOf(source), await idOf(target)];
+    const {host, port} = at(cluster.nodes, to);
+    await target.call('CLUSTER', 'SETSLOT', slot, 'IMPORTING', sourceId);
+    await source.call('CLUSTER', 'SETSLOT', slot, 'MIGRATING', targetId);
+    const moveKeys = async (...keys: readonly string[]): Promise<void> => {
+      await source.call('MIGRATE', host, port, '', 0, 5000, 'KEYS', ...keys);
+    };
+    return {
+      moveKeys,
+      end: async () => {
+        await moveKeys(...(await source.cluster('GETKEYSINSLOT', slot, 1000)));
+        for (const server of [target, source]) {
+          await server.call('CLUSTER', 'SETSLOT', slot, 'NODE', targetId);
+        }
+      },
+    };
+  }
+});
+
+describe('a Cluster client that sends a script again after a restart, behind later commands', () => {
+  it('does not make the locker believe that a slot is being moved', async () => {
+    const {place} = await oneNode.get();
+    const redis = new Redis(at(place.urls, 0));
+    const restart = new EventEmitter();
+    const restarted = once(restart, 'over');
+    const keyCounts: string[] = [];
+    const client = {
+      isCluster: true,
+      async send(command: string, args: string[]) {
+        const isPing = args[0] === 'return 1';
+        if (command.startsWith('EVAL') && !isPing) {
+          keyCounts.push(args[1] ?? '');
+          await restarted;
+        }
+        const reply = await redis.call(command, args);
+        if (isPing) setTimeout(() => restart.emit('over'), 100);
+        return reply;
+      },
+    };
+    await using locker = new Locker(client, {ttlMs: 2000});
+
+    await locker.using(newName(), () => {});
+
+    // With one key at a time there would be no wait queue.
+    expect(keyCounts).to.not.be.empty.and.not.to.include('1');
+    redis.disconnect();
+  });
+});
+
+interface Move {
+  moveKeys(...keys: readonly string[]): Promise<void>;
+  /** Moves all other keys too. */
+  end(): Promise<void>;
+}
+
+const idOf = async (server: Redis): Promise<string> => String(await server.call('CLUSTER', 'MYID'));

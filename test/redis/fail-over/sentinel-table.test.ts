@@ -1,0 +1,13 @@
+// A sample of sentinel-table.slow.ts.
+import {sweep} from '../../support/sweeps.js';
+import {checkScene} from './support/sentinel-table.js';
+
+describe('a client in any state gets no second lock, and keeps its writes,', () => {
+  it('in a planned fail-over, with host names', () =>
+    checkScene({
+      kind: 'a planned fail-over',
+      addressing: 'host names',
+      libraries: sweep(['ioredis 6', 'redis 6'], (_, index) => index === 0),
+      isHurried: true,
+    }));
+});

@@ -1,0 +1,31 @@
+import type {Change} from '../../../support/change-library.js';
+import type {FaultName} from './faults.js';
+
+/** A rule of the library that is broken on purpose, and a fault that shows it. */
+interface Mutation {
+  readonly fault: FaultName;
+  readonly changes: readonly Change[];
+}
+
+export const MUTATIONS: Readonly<Record<string, Mutation>> = {
+  'a lock counts without `WAIT`': {
+    fault: 'the links to the replicas are cut before it is lost',
+    changes: [
+      [
+        'redis/connection/replicated-connection.js',
+        "await this.#send('WAIT', [String(replicas), String(timeoutMs)])",
+        'replicas',
+      ],
+    ],
+  },
+  'an extension counts without `WAIT`': {
+    fault: 'it is cut off together with the holder',
+    changes: [
+      [
+        'modes/exclusive.js',
+        'extend: { script: extend,',
+        'extend: { script: extend, mayBeLost: true,',
+      ],
+    ],
+  },
+};

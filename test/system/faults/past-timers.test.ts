@@ -1,0 +1,42 @@
+import {expect} from 'chai';
+import {Locker} from 'holdfast';
+import {MemoryRedis} from 'holdfast/testing';
+
+import {block} from '../../support/block.js';
+import {rejectionOf} from '../../support/rejection.js';
+
+describe('timers for a moment that has passed', () => {
+  const {setTimeout: original} = globalThis;
+  const delays: number[] = [];
+
+  before(() => {
+    const recording = (callback: () => void, ms = 0): NodeJS.Timeout => {
+      delays.push(ms);
+      return original(callback, ms);
+    };
+    globalThis.setTimeout = Object.assign(recording, original);
+  });
+
+  after(() => {
+    globalThis.setTimeout = original;
+  });
+
+  it('are set without a delay below 0, of which newer versions of Node.js warn', async () => {
+    const nodes = [new MemoryRedis(), new MemoryRedis(), new MemoryRedis()];
+    await using locker = new Locker(nodes);
+    await using single = new Locker(new MemoryRedis());
+    const semaphore = locker.semaphore('s', {permits: 2});
+    await Promise.all([semaphore.acquire(), semaphore.acquire()]);
+    const rate = single.rateLimit('api', {limit: 1, windowMs: 100});
+
+    await rejectionOf(semaphore.acquire({timeoutMs: 1}));
+    for (let time = 0; time < 5; time += 1) {
+      const calls = [rate.wait(), rate.wait()];
+      block(80);
+      await Promise.all(calls);
+    }
+
+    expect(delays).to.not.be.empty;
+    expect(Math.min(...delays)).to.be.at.least(0);
+  });
+});
