@@ -6,9 +6,10 @@ import {Redis} from 'ioredis';
 import {startClusterGroup, type ClusterGroup} from '../../support/servers/group.js';
 import {newName} from '../../support/names.js';
 import {at, keyOf} from '../../support/nodes.js';
-import {startProxy} from '../../support/servers/proxy.js';
+import {startProxy, type Proxy} from '../../support/servers/proxy.js';
+import type {RedisServer} from '../../support/servers/redis-server.js';
 import {haveReplicated} from '../../support/servers/start-replicated.js';
-import {sweepOfClients} from '../../support/sweeps.js';
+import {skipInSample, sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {closing} from '../../support/clients/closing.js';
 import {
@@ -17,6 +18,40 @@ import {
   type IoredisPackage,
 } from '../../support/clients/packages.js';
 
+/** The master names a replica to clients only after that replica has reported some data. */
+async function namesItsReplicas({master, replicas}: ClusterGroup): Promise<void> {
+  const admin = new Redis(master.url);
+  using _ = closing(() => admin.disconnect());
+  await admin.config('SET', 'repl-ping-replica-period', 1);
+  await until(async () => (await admin.cluster('SLOTS'))[0]?.slice(3).length === replicas.length);
+}
+
+/** When this client asks a replica for the masters, that takes longer than a call's first pause. */
+async function connectWithSlowLookUp(
+  {Cluster}: IoredisPackage,
+  group: ClusterGroup,
+  seedNodes: readonly RedisServer[],
+) {
+  const natMap = {...group.place.natMap};
+  const proxies: Proxy[] = [];
+  for (const [announced, {host, port}] of Object.entries(natMap)) {
+    if (port === group.master.port) continue;
+    const proxy = await startProxy({host, port});
+    proxy.delay(20);
+    proxies.push(proxy);
+    natMap[announced] = {host, port: proxy.port};
+  }
+  const urls = seedNodes.map(({url}) => url);
+  const client = new Cluster(urls, {natMap, enableReadyCheck: false}).on('error', () => {});
+  return {
+    client,
+    async [Symbol.asyncDispose]() {
+      client.disconnect();
+      await Promise.all(proxies.map((proxy) => proxy.stop()));
+    },
+  };
+}
+
 describe('the only master of a Cluster, after it has closed the connections of a client,', () => {
   let group: ClusterGroup;
   let admin: Redis;
@@ -24,9 +59,7 @@ describe('the only master of a Cluster, after it has closed the connections of a
   before(async () => {
     group = await startClusterGroup(1);
     admin = new Redis(group.master.url);
-    // The master names its replica only after the replica has reported some data.
-    await admin.config('SET', 'repl-ping-replica-period', 1);
-    await until(async () => (await admin.cluster('SLOTS'))[0]?.length === 4);
+    await namesItsReplicas(group);
   });
 
   after(async () => {
@@ -34,27 +67,14 @@ describe('the only master of a Cluster, after it has closed the connections of a
     await group?.stop();
   });
 
-  async function connect({Cluster}: IoredisPackage) {
-    const replica = at(group.replicas, 0);
-    // The client asks the replica for the masters. That must take longer than a call's first pause.
-    const proxy = await startProxy(replica);
-    proxy.delay(20);
-    const natMap = {...group.place.natMap};
-    for (const [announced, {host, port}] of Object.entries(natMap))
-      if (port === replica.port) natMap[announced] = {host, port: proxy.port};
-    const client = new Cluster([group.master.url], {natMap}).on('error', () => {});
-    return {
-      client,
-      dropMaster: () =>
-        until(async () => {
-          await admin.call('CLIENT', 'KILL', 'TYPE', 'normal');
-          return client.nodes('master').length === 0;
-        }),
-      async [Symbol.asyncDispose]() {
-        client.disconnect();
-        await proxy.stop();
-      },
-    };
+  async function connect(ioredis: IoredisPackage) {
+    const connected = await connectWithSlowLookUp(ioredis, group, [group.master]);
+    const dropMaster = () =>
+      until(async () => {
+        await admin.call('CLIENT', 'KILL', 'TYPE', 'normal');
+        return connected.client.nodes('master').length === 0;
+      });
+    return {...connected, dropMaster};
   }
 
   for (const each of sweepOfClients(ioredisPackages)) {
@@ -83,6 +103,24 @@ describe('the only master of a Cluster, after it has closed the connections of a
 });
 
 describe('a master of a Cluster that is replaced', () => {
+  for (const each of sweepOfClients(ioredisPackages)) {
+    it(`and stopped fails no call that asks once, with \`replicas\` and ${each.title}`, async function () {
+      skipInSample(this);
+      await using group = await startClusterGroup(2);
+      await namesItsReplicas(group);
+      await using connected = await connectWithSlowLookUp(each, group, group.replicas);
+      await using locker = new Locker(connected.client, {replicas: 1, ttlMs: 60_000});
+      // The client has no connection to the master, and so does not notice when the master stops.
+      await until(() => connected.client.status === 'ready');
+
+      await group.handOver(at(group.replicas, 0));
+      await haveReplicated(at(group.replicas, 0), 2);
+      await group.master.stop();
+
+      expect(await locker.using(newName(), {ifBusy: 'skip'}, () => 'done')).to.equal('done');
+    });
+  }
+
   for (const {title, createCluster} of sweepOfClients(nodeRedisPackages)) {
     it(`gets no new connection, and is recognised when it is back, with ${title}`, async () => {
       await using group = await startClusterGroup(1);
