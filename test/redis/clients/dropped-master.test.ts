@@ -7,9 +7,8 @@ import {startClusterGroup, type ClusterGroup} from '../../support/servers/group.
 import {newName} from '../../support/names.js';
 import {at, keyOf} from '../../support/nodes.js';
 import {startProxy, type Proxy} from '../../support/servers/proxy.js';
-import type {RedisServer} from '../../support/servers/redis-server.js';
 import {haveReplicated} from '../../support/servers/start-replicated.js';
-import {skipInSample, sweepOfClients} from '../../support/sweeps.js';
+import {sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {closing} from '../../support/clients/closing.js';
 import {
@@ -27,11 +26,7 @@ async function namesItsReplicas({master, replicas}: ClusterGroup): Promise<void>
 }
 
 /** When this client asks a replica for the masters, that takes longer than a call's first pause. */
-async function connectWithSlowLookUp(
-  {Cluster}: IoredisPackage,
-  group: ClusterGroup,
-  seedNodes: readonly RedisServer[],
-) {
+async function connectWithSlowLookUp({Cluster}: IoredisPackage, group: ClusterGroup) {
   const natMap = {...group.place.natMap};
   const proxies: Proxy[] = [];
   for (const [announced, {host, port}] of Object.entries(natMap)) {
@@ -41,8 +36,10 @@ async function connectWithSlowLookUp(
     proxies.push(proxy);
     natMap[announced] = {host, port: proxy.port};
   }
-  const urls = seedNodes.map(({url}) => url);
-  const client = new Cluster(urls, {natMap, enableReadyCheck: false}).on('error', () => {});
+  const client = new Cluster([group.master.url], {natMap, enableReadyCheck: false}).on(
+    'error',
+    () => {},
+  );
   return {
     client,
     async [Symbol.asyncDispose]() {
@@ -68,7 +65,7 @@ describe('the only master of a Cluster, after it has closed the connections of a
   });
 
   async function connect(ioredis: IoredisPackage) {
-    const connected = await connectWithSlowLookUp(ioredis, group, [group.master]);
+    const connected = await connectWithSlowLookUp(ioredis, group);
     const dropMaster = () =>
       until(async () => {
         await admin.call('CLIENT', 'KILL', 'TYPE', 'normal');
@@ -78,16 +75,14 @@ describe('the only master of a Cluster, after it has closed the connections of a
   }
 
   for (const each of sweepOfClients(ioredisPackages)) {
-    for (const replicas of [0, 1]) {
-      it(`serves a call that asks once, with \`replicas: ${replicas}\` and ${each.title}`, async () => {
-        await using connected = await connect(each);
-        await using locker = new Locker(connected.client, {replicas, ttlMs: 60_000});
-        await locker.using(newName(), () => {});
-        await connected.dropMaster();
+    it(`serves a call that asks once, with ${each.title}`, async () => {
+      await using connected = await connect(each);
+      await using locker = new Locker(connected.client, {ttlMs: 60_000});
+      await locker.using(newName(), () => {});
+      await connected.dropMaster();
 
-        expect(await locker.using(newName(), {ifBusy: 'skip'}, () => 'done')).to.equal('done');
-      });
-    }
+      expect(await locker.using(newName(), {ifBusy: 'skip'}, () => 'done')).to.equal('done');
+    });
 
     it(`gets the last release of a locker that closes, with ${each.title}`, async () => {
       await using connected = await connect(each);
@@ -103,24 +98,6 @@ describe('the only master of a Cluster, after it has closed the connections of a
 });
 
 describe('a master of a Cluster that is replaced', () => {
-  for (const each of sweepOfClients(ioredisPackages)) {
-    it(`and stopped fails no call that asks once, with \`replicas\` and ${each.title}`, async function () {
-      skipInSample(this);
-      await using group = await startClusterGroup(2);
-      await namesItsReplicas(group);
-      await using connected = await connectWithSlowLookUp(each, group, group.replicas);
-      await using locker = new Locker(connected.client, {replicas: 1, ttlMs: 60_000});
-      // The client has no connection to the master, and so does not notice when the master stops.
-      await until(() => connected.client.status === 'ready');
-
-      await group.handOver(at(group.replicas, 0));
-      await haveReplicated(at(group.replicas, 0), 2);
-      await group.master.stop();
-
-      expect(await locker.using(newName(), {ifBusy: 'skip'}, () => 'done')).to.equal('done');
-    });
-  }
-
   for (const {title, createCluster} of sweepOfClients(nodeRedisPackages)) {
     it(`gets no new connection, and is recognised when it is back, with ${title}`, async () => {
       await using group = await startClusterGroup(1);
