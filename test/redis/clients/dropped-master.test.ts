@@ -1,12 +1,13 @@
 import {clientOf} from '#internal/redis/clients/index.js';
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
-import {Redis} from 'ioredis';
+import {Cluster as IoredisCluster, Redis} from 'ioredis';
 
 import {startClusterGroup, type ClusterGroup} from '../../support/servers/group.js';
 import {newName} from '../../support/names.js';
 import {at, keyOf} from '../../support/nodes.js';
 import {startProxy, type Proxy} from '../../support/servers/proxy.js';
+import {startCluster} from '../../support/servers/start-cluster.js';
 import {haveReplicated} from '../../support/servers/start-replicated.js';
 import {sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
@@ -95,6 +96,19 @@ describe('the only master of a Cluster, after it has closed the connections of a
       await until(async () => (await admin.exists(keyOf(name))) === 0);
     });
   }
+});
+
+describe('a Cluster with several shards, whose masters the client has dropped,', () => {
+  it('gets a command although the look-up of the masters hangs', async () => {
+    await using cluster = await startCluster();
+    const client = new IoredisCluster(cluster.nodes.map(({url}) => url));
+    using _ = closing(() => client.disconnect());
+    await client.ping();
+    // A real look-up hangs only if the client happens to ask a hanging server first.
+    Object.assign(client, {nodes: () => [], refreshSlotsCache() {}});
+
+    expect(await clientOf(client).send('PING', [])).to.equal('PONG');
+  });
 });
 
 describe('a master of a Cluster that is replaced', () => {

@@ -62,7 +62,10 @@ async function failOver(deployment: Deployment): Promise<void> {
 }
 
 /** Restarts the sentinels, then the replicas, and the masters after they have been replaced. */
-async function restartInTurn(deployment: Deployment): Promise<void> {
+async function restartInTurn(
+  deployment: Deployment,
+  useLocks: () => Promise<unknown>,
+): Promise<void> {
   const restart = async (server: RedisServer): Promise<void> => {
     await server.restart({keepData: true});
     await deployment.untilHealthy();
@@ -75,5 +78,11 @@ async function restartInTurn(deployment: Deployment): Promise<void> {
   }
   for (const replica of roles.flatMap(({replicas}) => replicas)) await restart(replica);
   await failOver(deployment);
-  for (const {master} of roles) await restart(master);
+  for (const {master} of roles) {
+    await call(master, 'SAVE');
+    await master.kill();
+    // An idle client still takes the stopped server for the master.
+    await useLocks();
+    await restart(master);
+  }
 }

@@ -1,0 +1,14 @@
+import {within} from '../../../common/within.js';
+
+/**
+ * The wait counts as silence of a master, so it must stay well below `LAST_CHANCE_MS` in
+ * node/outage.ts. Otherwise a slow look-up would make a healthy master count as down.
+ */
+const LOOK_UP_WAIT_MS = 150;
+
+/**
+ * Resolves when a Cluster client has looked up its masters, or after a moment, because a look-up
+ * can hang at any server of the Cluster.
+ */
+export const waitForLookUp = (lookUp: Promise<void>): Promise<void> =>
+  within(LOOK_UP_WAIT_MS, lookUp).catch(() => {});
