@@ -84,7 +84,7 @@ describe('holdfast elect', function () {
   it('resigns when the command exits, and exits with its code', async () => {
     const name = newName();
     const first = await leader([name, '--ttl', '1h'], ['sh', '-c', 'echo pid $$; read x; exit 7']);
-    const second = await follower([name, '--ttl', '1h']);
+    const second = await follower([name, '--ttl', '1h', '--grace', '1s']);
     const before = second.stdout;
 
     first.child.stdin.end('\n');

@@ -7,7 +7,7 @@ import {fork, type ChildProcess} from 'node:child_process';
 import {until} from '../../support/until.js';
 import {deployments, PATIENCE_MS} from './support/deployments.js';
 import {operations} from './support/operations.js';
-import type {Order, Setup} from './workers/maintenance.worker.js';
+import type {Order, Setup, Use} from './workers/maintenance.worker.js';
 
 const WORKER = new URL('workers/maintenance.worker.js', import.meta.url);
 
@@ -38,8 +38,8 @@ class Application {
     return until(() => this.#state === 'ready' || this.#hasEnded, PATIENCE_MS);
   }
 
-  useLocks(): Promise<void> {
-    this.#send('use locks');
+  useLocks(use: Use): Promise<void> {
+    this.#send(use);
     return this.untilReady();
   }
 
@@ -74,8 +74,8 @@ describe('locks keep working, and processes exit by themselves', function () {
         const deployment = await deploy();
         const {place} = deployment;
         const applications: Application[] = [];
-        const useLocks = (): Promise<unknown> =>
-          Promise.all(applications.map((each) => each.useLocks()));
+        const useLocks = (use: Use): Promise<unknown> =>
+          Promise.all(applications.map((each) => each.useLocks(use)));
         try {
           await deployment.untilHealthy();
           for (const client of CLIENTS) applications.push(new Application({...client, place}));
@@ -84,7 +84,7 @@ describe('locks keep working, and processes exit by themselves', function () {
           await deployment.untilHealthy();
 
           await operate(deployment, useLocks);
-          await useLocks();
+          await useLocks('ask once');
 
           const outcomes = await Promise.all(applications.map((each) => each.finish()));
           const failures = outcomes.filter((outcome) => outcome !== undefined);

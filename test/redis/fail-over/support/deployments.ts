@@ -85,7 +85,7 @@ async function deployCluster(shardCount: number): Promise<Deployment> {
     throw error;
   }
   return {
-    place: {...placeOf(cluster), stop},
+    place: {...placeOf(cluster), addresses: atLeastOne(servers), stop},
     shards,
     sentinels: [],
     async requestFailOver(shard) {

@@ -2,10 +2,13 @@ import {at} from '../../../support/nodes.js';
 import {call} from '../../../support/servers/group.js';
 import type {RedisServer} from '../../../support/servers/redis-server.js';
 import {until} from '../../../support/until.js';
+import type {Use} from '../workers/maintenance.worker.js';
 import {PATIENCE_MS, rolesIn, type Deployment} from './deployments.js';
 
-/** `useLocks` lets every locker acquire and release a lock on each shard. */
-type Operation = (deployment: Deployment, useLocks: () => Promise<unknown>) => Promise<void>;
+/** Lets every locker acquire and release a lock on each shard. */
+type UseLocks = (use: Use) => Promise<unknown>;
+
+type Operation = (deployment: Deployment, useLocks: UseLocks) => Promise<void>;
 
 /** What operators do to healthy servers. Each resolves when the servers are healthy again. */
 export const operations: Readonly<Record<string, Operation>> = {
@@ -13,7 +16,7 @@ export const operations: Readonly<Record<string, Operation>> = {
   'CLIENT KILL': killConnections,
   'two planned fail-overs': async (deployment, useLocks) => {
     await failOver(deployment);
-    await useLocks();
+    await useLocks('ask once');
     // In a Cluster, this promotes the original masters, whose old connections are still open.
     await failOver(deployment);
   },
@@ -62,10 +65,7 @@ async function failOver(deployment: Deployment): Promise<void> {
 }
 
 /** Restarts the sentinels, then the replicas, and the masters after they have been replaced. */
-async function restartInTurn(
-  deployment: Deployment,
-  useLocks: () => Promise<unknown>,
-): Promise<void> {
+async function restartInTurn(deployment: Deployment, useLocks: UseLocks): Promise<void> {
   const restart = async (server: RedisServer): Promise<void> => {
     await server.restart({keepData: true});
     await deployment.untilHealthy();
@@ -81,8 +81,9 @@ async function restartInTurn(
   for (const {master} of roles) {
     await call(master, 'SAVE');
     await master.kill();
-    // An idle client still takes the stopped server for the master.
-    await useLocks();
+    // An idle client still takes the stopped server for the master. Asking once may fail here,
+    // because a stopped seed node slows down the look-up of the package `redis`.
+    await useLocks('wait for locks');
     await restart(master);
   }
 }

@@ -21,7 +21,8 @@ export interface Setup {
   readonly place: Place;
 }
 
-export type Order = 'use locks' | 'finish';
+export type Use = 'ask once' | 'wait for locks';
+export type Order = Use | 'finish';
 
 /** With this TTL, locks survive a planned fail-over, and connections are idle between renewals. */
 const TTL_MS = 30_000;
@@ -45,9 +46,10 @@ async function connect(): Promise<{readonly locker: Locker; close(): Promise<voi
   };
 }
 
-async function checkAskingOnce(locker: Locker): Promise<void> {
+async function useLocks(locker: Locker, use: Use): Promise<void> {
   for (const tag of HASH_TAGS) {
-    const lock = await locker.tryAcquire(newName(tag));
+    const name = newName(tag);
+    const lock = await (use === 'ask once' ? locker.tryAcquire(name) : locker.acquire(name));
     assert.ok(lock, 'A free lock was refused');
     assert.ok(await lock.release(), 'A new lock was lost');
   }
@@ -93,9 +95,9 @@ for (const tag of HASH_TAGS) {
   held.set(name, await passOn(name, await rival.locker.acquire(name), holder.locker));
 }
 
-while ((await nextOrder()) === 'use locks') {
-  await checkAskingOnce(rival.locker);
-  await checkAskingOnce(holder.locker);
+for (let order = await nextOrder(); order !== 'finish'; order = await nextOrder()) {
+  await useLocks(rival.locker, order);
+  await useLocks(holder.locker, order);
 }
 
 await Promise.all([...held.values()].map((lock) => untilRenewed(lock)));
