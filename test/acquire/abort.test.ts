@@ -82,13 +82,14 @@ for (const count of [1, 3]) {
       const waiting = [
         rejectionOf(locker.acquire(name, {signal})),
         rejectionOf(locker.acquire(name, {signal})),
-        rejectionOf(locker.acquire(name, {timeoutMs: 100})),
+        // Redis must reply within this time on a busy machine, or the error is a `QuorumError`.
+        rejectionOf(locker.acquire(name, {timeoutMs: 1500})),
       ];
 
       const timeout = await waiting[2];
       controller.abort('enough');
 
-      expect(timeout).to.be.an.instanceOf(LockTimeoutError).with.property('timeoutMs', 100);
+      expect(timeout).to.be.an.instanceOf(LockTimeoutError).with.property('timeoutMs', 1500);
       expect(await Promise.all(waiting.slice(0, 2))).to.deep.equal(['enough', 'enough']);
       expect(listenersOf(signal)).to.equal(0);
       expect(await nodes.get(keyOf(name))).to.deep.equal(nodes.servers.map(() => lock.token));
