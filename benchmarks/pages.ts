@@ -126,8 +126,10 @@ function summaryOf(headlines: readonly PublishedLine[]): string {
 
   return oneLine(`These ratios compare holdfast with the fastest other library. In an HTTP server that
     acquires a lock for each request, holdfast is ${verdictOf(withDefaultClients(server))} with
-    default clients, and ${verdictOf(server)} if the others use auto-pipelining. For a single free
-    lock on a local Redis, holdfast is ${verdict('one free lock, Redis on the same machine')}.
+    default clients, and ${verdictOf(server)} if the others use auto-pipelining. If each request
+    holds its lock for 1 ms, holdfast is ${verdict('HTTP server, each lock held for 1 ms')}.
+    For a single free lock on a local Redis, holdfast is
+    ${verdict('one free lock, Redis on the same machine')}.
     When 16 processes compete for one lock, holdfast is
     ${verdict('16 processes, 1 task each: turns')}, and its longest wait is
     ${longestWait('holdfast')} ms. With the other libraries at their fastest settings, that wait is

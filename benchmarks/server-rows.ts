@@ -35,7 +35,11 @@ export const serverLocks: Row = {
       ...costLines(run, {isDetail: true}),
     });
     await serve(run, subjects, 'held lock', {
-      perSecond: run.line('requests that hold the lock for 1 ms', {...goal, atLeast: 1}),
+      perSecond: run.line('requests that hold the lock for 1 ms', {
+        ...goal,
+        atLeast: 1,
+        headline: 'HTTP server, each lock held for 1 ms',
+      }),
       commands: run.line('commands for such a request', {atMost: 1.3, isDetail: true}),
     });
   },
