@@ -5,11 +5,13 @@ import {once} from 'node:events';
 import {mkdir, writeFile} from 'node:fs/promises';
 import {createServer, type AddressInfo} from 'node:net';
 import {join} from 'node:path';
+import {setTimeout as pass} from 'node:timers/promises';
 
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {cluster, oneNode} from '../support/topologies.js';
 import {freePort} from '../support/servers/free-port.js';
+import {Proxy} from '../support/servers/proxy.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {startSentinel, type SentinelGroup} from '../support/servers/start-sentinel.js';
 import {until} from '../support/until.js';
@@ -160,6 +162,9 @@ describe('the command line', function () {
     });
 
     it('tries again while a server is starting', async () => {
+      // A proxy plays the start, because a busy machine can need more time than the command waits.
+      await using server = await startRedis();
+      await expectToRun([server.url]);
       const port = await freePort();
       // Each connection is broken, until there is a server.
       const starting = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
@@ -170,7 +175,10 @@ describe('the command line', function () {
       await until(() => connections >= 3 * PACKAGES.length);
 
       starting.close();
-      await using _ = await startRedis({port});
+      const refusingMs = 200;
+      await pass(refusingMs);
+      await using proxy = new Proxy(server, port);
+      await proxy.accept();
 
       await running;
     });
