@@ -5,11 +5,11 @@ import {MemoryRedis, VirtualClock} from 'holdfast/testing';
 import {at, keyOf} from '../../support/nodes.js';
 import {SlowServer} from './slow-server.js';
 
-describe('a lock whose request an overload holds back', () => {
-  const speeds = {'from two of three nodes': [0.1, 10, 20], 'from the only node': [10]};
+const SPEEDS = {'from two of three nodes': [0.1, 10, 20], 'from the only node': [10]};
 
-  for (const [where, msPerLockOfNodes] of Object.entries(speeds)) {
-    it(`${where} is valid no longer than its key lives on the first node`, async () => {
+for (const [where, msPerLockOfNodes] of Object.entries(SPEEDS)) {
+  describe(`a lock whose request an overload holds back ${where}`, () => {
+    it('is valid no longer than its key lives on the first node', async () => {
       using clock = new VirtualClock().install();
       const nodes = msPerLockOfNodes.map((msPerLock) => {
         const redis = new MemoryRedis({clock});
@@ -33,5 +33,5 @@ describe('a lock whose request an overload holds back', () => {
 
       expect(Math.min(...margins)).to.be.at.least(0);
     });
-  }
-});
+  });
+}
