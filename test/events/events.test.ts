@@ -94,8 +94,10 @@ describe('the events of a locker', () => {
     const holder = await other.acquire(resource);
     const startedAt = performance.now();
     const waiting = locker.acquire(resource);
+    // The wait begins during that call, so only the time since its return is certain to count.
+    const returnedAt = performance.now();
     await until(async () => (await other.inspect(resource)).waiters === 1);
-    const waitedMs = performance.now() - startedAt;
+    const waitedMs = performance.now() - returnedAt;
     await holder.release();
     const lock = await waiting;
     const acquiredAt = performance.now();
