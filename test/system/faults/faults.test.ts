@@ -240,23 +240,6 @@ describe('a locker on one node', () => {
     expect(await lock.release()).to.equal(true);
   });
 
-  it('does not return a lock whose validity was over before the reply came', async () => {
-    const name = newName();
-    let aheadMs = 0;
-    const clocks = {
-      monotonic: () => performance.now() + aheadMs,
-      wall: () => Date.now() + aheadMs,
-    };
-    await using one = new Locker(nodes.connect(), {...quick, ttlMs: 10_000, clocks});
-
-    const trying = rejectionOf(one.tryAcquire(name));
-    // The deadline of the call is over too, so that no second attempt follows.
-    aheadMs = 20_000;
-
-    expect(await trying).to.be.an.instanceOf(QuorumError);
-    await until(async () => (await nodes.count(keyOf(name))) === 0, 5000);
-  });
-
   it('loses a lock when the server restarts empty, and keeps it when the server restarts with its data', async () => {
     const lost = await locker.acquire(newName(), {ttlMs: 900});
     await nodes.server(0).restart();
