@@ -65,7 +65,7 @@ export async function failOver(library: Library, task: FailOverOptions): Promise
   await using group = await start(task.count);
   const opened = await library.open(group.place);
   await using first = new Locker(opened.client, {ttlMs: TTL_MS, ...task.options});
-  // Other scenes open their clients meanwhile, which can block a busy process for a short TTL.
+  // Other scenes open their clients meanwhile, which can block the process for over `TTL_MS`.
   await first.using('warm-up', {ttlMs: 30_000}, () => {});
   const counters = newCounters();
   const haveGrownSince = (time: number): boolean =>
