@@ -164,6 +164,7 @@ describe('the command line', function () {
     it('tries again while a server is starting', async () => {
       // A proxy plays the start, because a busy machine can need more time than the command waits.
       await using server = await startRedis();
+      // A first run loads the scripts into the new server, so that only connecting is slow below.
       await expectToRun([server.url]);
       const port = await freePort();
       // Each connection is broken, until there is a server.
