@@ -161,28 +161,28 @@ describe('the command line', function () {
       }
     });
 
-    it('tries again while a server is starting', async () => {
-      // A proxy plays the start, because a busy machine can need more time than the command waits.
-      await using server = await startRedis();
-      // A first run loads the scripts into the new server, so that only connecting is slow below.
-      await expectToRun([server.url]);
-      const port = await freePort();
-      // Each connection is broken, until there is a server.
-      const starting = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
-      await once(starting, 'listening');
-      let connections = 0;
-      starting.on('connection', () => (connections += 1));
-      const running = expectToRun([`redis://127.0.0.1:${port}`]);
-      await until(() => connections >= 3 * PACKAGES.length);
+    // The packages take turns, because each attempt of one package delays the other packages.
+    for (const name of PACKAGES) {
+      it(`tries again with ${name} while a server is starting`, async () => {
+        const port = await freePort();
+        // The port first breaks connections, then refuses them, and then leads to a server.
+        const breaking = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
+        await once(breaking, 'listening');
+        let connections = 0;
+        breaking.on('connection', () => (connections += 1));
+        const args = ['run', newName(), '--', ...COMMAND];
+        const running = callMain([`redis://127.0.0.1:${port}`], args, copyWith(name));
+        await until(() => connections >= 3).finally(() => breaking.close());
 
-      starting.close();
-      const refusingMs = 200;
-      await pass(refusingMs);
-      await using proxy = new Proxy(server, port);
-      await proxy.accept();
+        const refusingMs = 200;
+        await pass(refusingMs);
+        // A real start can take longer on a busy machine than the command waits.
+        await using proxy = new Proxy(group.master, port);
+        await proxy.accept();
 
-      await running;
-    });
+        expect(await running).to.deep.equal({code: 0, hasRun: true, stdout: '', stderr: ''});
+      });
+    }
 
     together('exits with 69 when the connection is refused', async () =>
       expectAll([`redis://127.0.0.1:${await freePort()}`], 69, 'ECONNREFUSED'),
