@@ -161,7 +161,7 @@ describe('the command line', function () {
       }
     });
 
-    // The packages take turns, because each attempt of one package delays the other packages.
+    // Each package has its own test, because they share this process and have only 5 s to connect.
     for (const name of PACKAGES) {
       it(`tries again with ${name} while a server is starting`, async () => {
         const port = await freePort();
@@ -176,7 +176,8 @@ describe('the command line', function () {
 
         const refusingMs = 200;
         await pass(refusingMs);
-        // A real start can take longer on a busy machine than the command waits.
+        // A proxy stands in for the server, because on a busy machine a real start can take longer
+        // than the command waits.
         await using proxy = new Proxy(group.master, port);
         await proxy.accept();
 
