@@ -67,6 +67,9 @@ interface Application {
   send(command: string, ...args: string[]): Promise<unknown>;
 }
 
+/** How many connections a cell breaks at most to enter the state "reconnecting". */
+const MAX_BREAKS = 5;
+
 const setUp = JSON.parse(process.argv[2] ?? '') as SetUp;
 const woken = new Deferred<void>();
 const ignore = (): void => {};
@@ -181,8 +184,7 @@ class Cell {
       void this.#block();
     } else if (this.#state === 'reconnecting') {
       this.#nextRetryMs = setUp.reconnectMs;
-      application.breakConnection().catch(ignore);
-      await until(() => this.#nextRetryMs === undefined);
+      await this.#breakUntilClientRetries();
     }
   }
 
@@ -214,6 +216,23 @@ class Cell {
     if (!setUp.library.startsWith('redis 5') || !setUp.isCrash) return false;
     const replies = this.#application.send('PING').then(() => true, ignore);
     return (await Promise.race([replies, pass(5000)])) !== true;
+  }
+
+  /**
+   * With a `nodeAddressMap`, redis 5 replaces its connection every second, and reports each
+   * replacement as a change of master. A client that replaces a broken connection before noticing
+   * the break has no reason to retry, so this method then breaks the new connection too.
+   */
+  async #breakUntilClientRetries(): Promise<void> {
+    const application = this.#application;
+    const isRetrying = (): boolean => this.#nextRetryMs === undefined;
+    for (let breaks = 0; !isRetrying(); breaks += 1) {
+      if (breaks === MAX_BREAKS) throw new Error(`${this.#title}: no retry after ${breaks} breaks`);
+      let brokenAt = Infinity;
+      const isReplaced = (): boolean => (application.masterChangedAt ?? 0) > brokenAt;
+      application.breakConnection().then(() => (brokenAt = now()), ignore);
+      await until(() => isRetrying() || isReplaced());
+    }
   }
 
   #connectAndIncrement(): void {
