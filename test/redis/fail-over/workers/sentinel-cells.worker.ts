@@ -272,7 +272,7 @@ class Cell {
 
   async #block(): Promise<void> {
     // With a `nodeAddressMap`, redis 5 repeats a command at each scan, so a longer one never ends.
-    const isRepeated = setUp.library.startsWith('redis 5') && setUp.natMap !== undefined;
+    const isRepeated = setUp.library.startsWith('redis 5') && Object.keys(setUp.natMap).length > 0;
     const seconds = isRepeated ? '0.5' : '2';
     while (!woken.isSettled)
       await this.#application.send('BLPOP', 'nothing', seconds).catch(ignore);
