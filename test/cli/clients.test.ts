@@ -195,9 +195,10 @@ describe('the command line', function () {
       await expectAll([`${url}/99`], 64, 'DB index is out of range');
     });
 
-    together('exits with 64 when Sentinel does not know the master', () =>
-      expectAll([sentinelUrl('other')], 64, 'No such master'),
-    );
+    // This test runs alone, because the clients of the concurrent tests can block this process for
+    // so long that ioredis reports a timeout instead of the sentinel's reply.
+    it('exits with 64 when Sentinel does not know the master', () =>
+      expectAll([sentinelUrl('other')], 64, 'No such master'));
   });
 
   describe('beside an old version of ioredis, which another dependency has brought', () => {
