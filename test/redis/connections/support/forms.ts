@@ -153,7 +153,10 @@ async function openIoredis(
       : new Redis({...place, ...access, db: database, ...(ioredis as object)});
   client.on('error', () => {});
 
-  const close = async (): Promise<void> => client.disconnect();
+  async function close(): Promise<void> {
+    if (selectedDatabase !== undefined) ignoreFailuresOfSelect(client);
+    client.disconnect();
+  }
   const application: Application = {
     client,
     connectionName,
@@ -168,6 +171,16 @@ async function openIoredis(
     await until(() => client.status === 'ready' || client.status === 'wait', PATIENCE_MS);
     if (selectedDatabase !== undefined) await client.select(selectedDatabase);
   });
+}
+
+/**
+ * After a reconnect, a client selects the application's database again, and discards the promise of
+ * that command. If the client was closed during its login, the rejection would be unhandled, also
+ * without holdfast.
+ */
+function ignoreFailuresOfSelect(client: {select(database: number): Promise<unknown>}): void {
+  const select = client.select.bind(client);
+  client.select = (database) => select(database).catch(() => {});
 }
 
 async function openNodeRedis(
