@@ -7,6 +7,7 @@ import {createServer, type AddressInfo} from 'node:net';
 import {join} from 'node:path';
 import {setTimeout as pass} from 'node:timers/promises';
 
+import {closing} from '../support/clients/closing.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {cluster, oneNode} from '../support/topologies.js';
@@ -195,10 +196,24 @@ describe('the command line', function () {
       await expectAll([`${url}/99`], 64, 'DB index is out of range');
     });
 
-    // This test runs alone, because the clients of the concurrent tests can block this process for
-    // so long that ioredis reports a timeout instead of the sentinel's reply.
     it('exits with 64 when Sentinel does not know the master', () =>
       expectAll([sentinelUrl('other')], 64, 'No such master'));
+
+    it('exits with 64 when Sentinel does not know the master, and then falls silent', async () => {
+      await using sentinel = await startRedis({args: ['--sentinel'], config: ''});
+      const admin = new Redis(sentinel.url, {enableReadyCheck: false, protocol: 2});
+      using _ = closing(() => admin.disconnect());
+      const url = `redis+sentinel://${sentinel.host}:${sentinel.port}/other`;
+
+      const running = callMain([url], ['who', 'x']);
+      // The client asks a second time only after it has reported the first reply.
+      await until(async () => /total_error_replies:(?![01]\b)/.test(await admin.info('stats')));
+      await sentinel.pause();
+
+      const {code, stderr} = await running;
+      expect(stderr).to.contain('No such master');
+      expect(code).to.equal(64);
+    });
   });
 
   describe('beside an old version of ioredis, which another dependency has brought', () => {
