@@ -184,3 +184,22 @@ describe('a virtual clock', () => {
     expect(calls).to.equal(0);
   });
 });
+
+describe('two virtual clocks, as after a test that has timed out,', () => {
+  for (const [first, order] of [
+    ['older', [0, 1]],
+    ['newer', [1, 0]],
+  ] as const) {
+    it(`leave the other clock installed and then the real one, if the ${first} clock is disposed first`, () => {
+      const real = [setTimeout, sleep, Date];
+      const clocks = [0, 1].map((startAt) => new VirtualClock({startAt}).install());
+
+      clocks[order[0]]?.[Symbol.dispose]();
+      const between = Date.now();
+      clocks[order[1]]?.[Symbol.dispose]();
+
+      expect(between).to.equal(order[1]);
+      expect([setTimeout, sleep, Date]).to.deep.equal(real);
+    });
+  }
+});
