@@ -1,0 +1,90 @@
+// Where Redis says READONLY, a replica in a Cluster of Valkey 9.1 says "non local key". A master
+// says the same in the middle of a script that uses a key which that master does not have.
+import {expect} from 'chai';
+import {Locker, NodeError} from 'holdfast';
+import {Cluster} from 'ioredis';
+
+import {closing} from '../../support/clients/closing.js';
+import {nodeRedisPackages, type NodeRedisPackage} from '../../support/clients/packages.js';
+import {at} from '../../support/nodes.js';
+import {rejectionOf} from '../../support/rejection.js';
+import {installed, type RedisSource} from '../../support/servers/find-redis.js';
+import {call, startClusterGroup, type ClusterGroup} from '../../support/servers/group.js';
+import {haveReplicated} from '../../support/servers/start-replicated.js';
+import {slotOf} from '../../support/slot-of.js';
+import {until} from '../../support/until.js';
+
+describe('a Cluster of Valkey 9.1', () => {
+  let valkey: RedisSource;
+  let group: ClusterGroup;
+
+  before(async function () {
+    this.timeout(600_000);
+    valkey = await installed('valkey-server=9');
+  });
+
+  beforeEach(async () => {
+    group = await startClusterGroup(1, (options) => valkey.start(options));
+  });
+
+  afterEach(() => group?.stop());
+
+  async function connectWithReplicas({createCluster}: NodeRedisPackage) {
+    const {master, place} = group;
+    // The master names its replica only after the replica has reported some data.
+    const replicaId = String(await call(at(group.replicas, 0), 'CLUSTER', 'MYID'));
+    await until(async () => String(await call(master, 'CLUSTER', 'SLOTS')).includes(replicaId));
+    const options = {rootNodes: [{url: master.url}], nodeAddressMap: {...place.natMap}};
+    const client = createCluster({...options, useReplicas: true}).on('error', () => {});
+    await client.connect();
+    return client;
+  }
+
+  for (const each of nodeRedisPackages) {
+    it(`serves locks and rate limits after a failover and back, with \`useReplicas\` of ${each.title}`, async () => {
+      const client = await connectWithReplicas(each);
+      using _ = closing(() => client.destroy());
+      // Each locker has to find the master by itself.
+      await using holder = new Locker(client, {ttlMs: 60_000});
+      await using trier = new Locker(client);
+      await using counter = new Locker(client);
+      const replica = at(group.replicas, 0);
+
+      await group.handOver(replica);
+      const lock = await holder.acquire('held');
+      await haveReplicated(replica, 1);
+      await group.promote(group.master, true);
+      await haveReplicated(group.master, 1);
+
+      const [, tried, start] = await Promise.all([
+        lock.extend(),
+        trier.tryAcquire('free'),
+        counter.rateLimit('api', {limit: 1, windowMs: 60_000}).start(),
+      ]);
+      expect(tried?.isHeld).to.equal(true);
+      expect(start.settle).to.be.a('function');
+      expect(await lock.release()).to.equal(true);
+    });
+  }
+
+  it('does not repeat a guarded script that has stopped at a key of another master', async () => {
+    const {master, place} = group;
+    await using other = await valkey.start({args: ['--cluster-enabled', 'yes']});
+    const otherId = String(await call(other, 'CLUSTER', 'MYID'));
+    await call(master, 'CLUSTER', 'MEET', other.host, `${other.port}`);
+    const migrate = ['SETSLOT', `${slotOf('elsewhere')}`, 'MIGRATING', otherId];
+    await until(async () => (await call(master, 'CLUSTER', ...migrate)) === 'OK');
+    const client = new Cluster([master.url], {natMap: {...place.natMap}});
+    using _ = closing(() => client.disconnect());
+    await using locker = new Locker(client);
+    const lock = await locker.acquire('{order}');
+
+    const script = "redis.call('INCR', KEYS[1]) redis.call('GET', 'elsewhere')";
+    const error = await rejectionOf(lock.guard.eval(script, {keys: ['{order}:runs']}));
+
+    expect(error).to.be.an.instanceOf(NodeError).and.include({replyCode: 'ERR'});
+    expect(String(error)).to.include('non local key');
+    expect(await client.get('{order}:runs')).to.equal('1');
+    expect(await lock.release()).to.equal(true);
+  });
+});
