@@ -80,6 +80,8 @@ export function describeColumn(
           new Scene(await Servers.start({topology: form.topology, isSecured}), cellCount),
         );
       });
+      // If one set-up fails, `after` must still find the servers of all others, to stop them.
+      await Promise.allSettled(starting);
       await Promise.all(starting);
     });
 

@@ -124,7 +124,8 @@ export class Servers {
 
   /** Ends all servers. The one address goes on accepting connections, and closes them at once. */
   async shutDown(): Promise<void> {
-    await this.ask(this.master, 'SAVE');
+    // Redis refuses `SAVE` until it has noticed the end of the save that filled its replica.
+    await this.#untilReply(this.master, ['SAVE'], 'OK');
     await Promise.all(this.#all.map((server) => server.kill()));
   }
 
