@@ -1,4 +1,5 @@
 import {readFile} from 'node:fs/promises';
+import {dirname, isAbsolute} from 'node:path';
 import type {Readable} from 'node:stream';
 import {GenericContainer, getContainerRuntimeClient, Wait} from 'testcontainers';
 import type {ContainerRuntimeClient} from 'testcontainers';
@@ -33,7 +34,7 @@ async function start(image: string, args: readonly string[], dir: string): Promi
     // With the network of the host a restarted server has the same port, and the nodes of a Cluster and the Sentinels can reach
     // each other.
     .withNetworkMode('host')
-    .withBindMounts([{source: dir, target: dir}])
+    .withBindMounts(foldersOf(args, dir).map((folder) => ({source: folder, target: folder})))
     .withUser(`${process.getuid?.() ?? 0}:${process.getgid?.() ?? 0}`)
     .withWaitStrategy(Wait.forLogMessage(readyLine))
     .withLogConsumer((stream: Readable) => {
@@ -47,6 +48,12 @@ async function start(image: string, args: readonly string[], dir: string): Promi
   } catch (cause) {
     throw log === '' ? cause : startError(log);
   }
+}
+
+/** The server's own folder, and the folders of the certificates and sockets that `args` name. */
+function foldersOf(args: readonly string[], dir: string): readonly string[] {
+  const files = args.filter((arg) => isAbsolute(arg) && arg !== dir);
+  return [...new Set([dir, ...files.map((file) => dirname(file))])];
 }
 
 // The process ID in the container can differ from that on the host.
