@@ -17,6 +17,27 @@ const newNames = (count: number): string[] => {
   return Array.from({length: count}, (_, index) => `{${tag}}:${index}`);
 };
 
+/** `waiter` acquires one name, while `busy` locks that name and another one again and again. */
+async function waitBesideTurns(busy: Locker, waiter: Locker, mode: 'exclusive' | 'shared') {
+  const [a = '', b = ''] = newNames(2);
+  const served = new AbortController();
+  let turns = 0;
+  const takeTurns = async (): Promise<void> => {
+    while (!served.signal.aborted) {
+      turns += 1;
+      // Long enough for others to request the lock meanwhile.
+      await busy.using([a, b], () => busy.inspect(b));
+    }
+  };
+  const all = Promise.all([takeTurns(), takeTurns()]);
+
+  const lock = await waiter.acquire(a, {mode, timeoutMs: 10_000}).finally(() => served.abort());
+
+  const isReleased = await lock.release();
+  await all;
+  return {isReleased, turns};
+}
+
 for (const layout of [oneNode, threeNodes, cluster]) {
   describe(`a lock on several resources on ${layout.name}`, () => {
     const lockers = lockersOn(layout);
@@ -85,25 +106,10 @@ for (const layout of [oneNode, threeNodes, cluster]) {
 
     for (const mode of ['exclusive', 'shared'] as const) {
       it(`lets others go first who wait for one of them, with mode "${mode}"`, async () => {
-        const [a = '', b = ''] = newNames(2);
-        const served = new AbortController();
-        let turns = 0;
-        const takeTurns = async (): Promise<void> => {
-          while (!served.signal.aborted) {
-            turns += 1;
-            // Long enough for others to request the lock meanwhile.
-            await lockers.one.using([a, b], () => lockers.one.inspect(b));
-          }
-        };
-        const all = Promise.all([takeTurns(), takeTurns()]);
+        // The number of turns depends on the machine here, so a test in virtual time limits it.
+        const {isReleased} = await waitBesideTurns(lockers.one, lockers.other, mode);
 
-        const lock = await lockers.other
-          .acquire(a, {mode, timeoutMs: 10_000})
-          .finally(() => served.abort());
-
-        expect(await lock.release()).to.equal(true);
-        await all;
-        expect(turns).to.be.below(100);
+        expect(isReleased).to.equal(true);
       });
     }
 
@@ -165,6 +171,17 @@ describe('a caller that waits for several resources', () => {
       // Without a notification it would wait for its next refresh.
       expect(await memory.clock.until(waiting, 10)).to.include({isHeld: true});
     });
+
+    for (const mode of ['exclusive', 'shared'] as const) {
+      it(`soon lets a waiter for one of them go first, with mode "${mode}" on ${count} of the nodes`, async () => {
+        const nodes = memory.all.slice(0, count);
+        const [busy, waiter] = [memory.start({}, nodes), memory.start({}, nodes)];
+
+        const {turns} = await memory.clock.until(waitBesideTurns(busy.locker, waiter.locker, mode));
+
+        expect(turns).to.be.below(10);
+      });
+    }
   }
 });
 

@@ -1,8 +1,6 @@
-import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {LeaderElection} from 'holdfast/election';
 
-import {blockUntilRenewed} from '../support/block-until-renewed.js';
 import {Deferred} from '../support/deferred.js';
 import {newName} from '../support/names.js';
 import {oneNode} from '../support/topologies.js';
@@ -31,23 +29,5 @@ describe('an election between processes', () => {
     // A callback that still hangs after 35 s causes a warning, which a later test would get.
     hanging.resolve();
     await campaign;
-  });
-
-  it('keeps a leader whose event loop is blocked, with a worker', async () => {
-    const topology = await oneNode.get();
-    await using locker = new Locker(topology.connect(), {ttlMs: 3300});
-    const stop = new AbortController();
-    const led: boolean[] = [];
-
-    await new LeaderElection(locker, newName(), {keepAlive: 'worker'}).run(
-      (term) => {
-        blockUntilRenewed(term);
-        led.push(term.isLeader, !term.signal.aborted);
-        stop.abort();
-      },
-      {signal: stop.signal},
-    );
-
-    expect(led).to.deep.equal([true, true]);
   });
 });

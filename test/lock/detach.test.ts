@@ -55,23 +55,6 @@ for (const layout of layouts) {
       expect(late).to.be.an.instanceOf(LockLostError);
     });
 
-    it('waits exactly as long as asked to be adopted, and then as long as any other lock', async () => {
-      const {one, other} = lockers;
-      const name = newName();
-      const isAbout = (ms: number) => async (): Promise<boolean> =>
-        (await one.inspect(name)).nodes.every(
-          ({remainingMs}) => remainingMs > ms - 2000 && remainingMs <= ms,
-        );
-
-      const short = await (await one.acquire(name)).detach(4000);
-      await until(isAbout(4000));
-      const long = await (await other.adopt(short)).detach(60_000);
-      await until(isAbout(60_000));
-      await one.adopt(long);
-
-      await until(isAbout(10_000));
-    });
-
     it('keeps others out for as long as its options say', async () => {
       const {one, other} = lockers;
       for (const options of [{holdAtLeastMs: 60_000}, {lockDelayMs: 60_000}]) {

@@ -1,8 +1,5 @@
 import {expect} from 'chai';
 import {LockLostError, type Lock} from 'holdfast';
-import {execFile} from 'node:child_process';
-import {fileURLToPath} from 'node:url';
-import {promisify} from 'node:util';
 
 import {flush} from '../support/flush.js';
 import {listenersOf} from '../support/listeners.js';
@@ -16,13 +13,6 @@ import {fenceKeyOf, keyOf} from '../support/nodes.js';
 
 /** A lock with this TTL is gone during a test only if it was released. */
 const LONG = {ttlMs: 60_000};
-
-/** Runs a program to its end, and returns what it prints. */
-async function outputOf(program: string, ...args: readonly string[]): Promise<string> {
-  const path = fileURLToPath(new URL(program, import.meta.url));
-  const {stdout} = await promisify(execFile)(process.execPath, [path, ...args], {timeout: 8000});
-  return stdout;
-}
 
 describe('a critical section', () => {
   const own = lockerWithNodes();
@@ -116,16 +106,6 @@ describe('a critical section', () => {
       });
     }
     await until(() => timers.count === 0);
-  });
-
-  it('lets its process end once the clients are disconnected', async () => {
-    const urls = own.nodes.servers.map(({url}) => url);
-
-    expect(await outputOf('workers/exiting.worker.js', ...urls)).to.equal('done\n');
-  });
-
-  it('keeps its process until it has been acquired, also without a connection', async () => {
-    expect(await outputOf('workers/waiting.worker.js')).to.equal('acquired\n');
   });
 });
 

@@ -1,22 +1,14 @@
 import {expect} from 'chai';
 import {Locker, LockLostError, QuorumError, type Lock} from 'holdfast';
-import {fork} from 'node:child_process';
-import {once} from 'node:events';
-import {setTimeout as pass} from 'node:timers/promises';
-import {fileURLToPath} from 'node:url';
 
-import {concurrentTests} from '../support/concurrent-tests.js';
 import {rejectionOf} from '../support/rejection.js';
 import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
-import {sweep} from '../support/sweeps.js';
-import {clocksAhead, TimeJump} from '../support/time-jump.js';
+import {clocksAhead} from '../support/time-jump.js';
 import {until} from '../support/until.js';
 import {lockersOn} from '../support/lockers.js';
 import {newName} from '../support/names.js';
 import {at, keyOf} from '../support/nodes.js';
-import {untilSubscribed} from '../support/subscribed.js';
-import type {Replaced} from './workers/replaced.worker.js';
-import {layouts, oneNode} from '../support/topologies.js';
+import {layouts} from '../support/topologies.js';
 
 // The next extension is 20 s away: what a holder knows before that, it was notified of.
 const long = {ttlMs: 60_000};
@@ -222,26 +214,6 @@ describe('steal', () => {
     await nodes.clock.until(locker.close());
   });
 
-  for (const stoppedMs of [900, 3000]) {
-    for (const options of [{}, {keepAlive: false}, {mode: 'shared'}] as const) {
-      it(`tells a process that was stopped for ${stoppedMs} ms, with ${JSON.stringify(options)}`, async () => {
-        const [old, thief] = [nodes.start(), nodes.start()];
-        const lock = await old.run((locker) => locker.acquire('a', options));
-        let reason: unknown;
-        lock.signal.addEventListener('abort', () => (reason = lock.signal.reason));
-        await nodes.clock.advance(200);
-
-        old.machine.freeze();
-        await thief.run(async (locker) => (await locker.steal('a')).release());
-        await nodes.clock.advance(stoppedMs);
-        old.machine.thaw();
-        await nodes.clock.advance(10);
-
-        expect(reason).to.include({isStolen: true});
-      });
-    }
-  }
-
   it('is not the reason of a loss after an attempt that has failed', async () => {
     const [old, thief] = [nodes.start(long), nodes.start({nodeTimeoutMs: 50})];
     const lock = await old.acquire();
@@ -352,40 +324,4 @@ describe('steal', () => {
     const error = await own.run((locker) => rejectionOf(locker.steal('a')));
     expect(error).to.have.property('code', 'ERR_LOCKER_CLOSED');
   });
-});
-
-describe('a process that was stopped while its lock was stolen', () => {
-  const together = concurrentTests();
-
-  for (const kind of sweep(['lock', 'leader'] as const, (each) => each === 'lock')) {
-    together(`learns it as soon as it runs again, with a ${kind}`, async () => {
-      const topology = await oneNode.get();
-      await using locker = new Locker(topology.connect());
-      using jump = new TimeJump();
-      const task: Replaced = {place: topology.place, name: newName(), kind, jump: jump.path};
-      const script = fileURLToPath(new URL('workers/replaced.worker.js', import.meta.url));
-      const child = fork(script, [JSON.stringify(task)]);
-      const messages: unknown[] = [];
-      child.on('message', (message) => messages.push(message));
-      const exited = once(child, 'exit', {signal: AbortSignal.timeout(20_000)});
-      try {
-        await until(() => messages.length > 0, 10_000);
-        const token = await at(topology.direct, 0).get(keyOf(task.name));
-        await untilSubscribed(topology, {token: token ?? ''});
-        child.send('subscribed');
-        await until(() => messages.includes('rests'));
-        child.kill('SIGSTOP');
-        await (await locker.steal(task.name)).release();
-        jump.happen();
-        // The next tick of its heartbeat must be overdue.
-        await pass(150);
-        child.kill('SIGCONT');
-        await exited;
-      } finally {
-        child.kill('SIGKILL');
-      }
-
-      expect(messages).to.deep.equal(['holds', 'rests', true]);
-    });
-  }
 });

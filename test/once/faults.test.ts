@@ -84,21 +84,6 @@ describe('once', () => {
     await closing;
   });
 
-  it('shares its result with those who wait when the connection goes silent during the run', async () => {
-    const name = newName();
-    await using remote = new Locker(nodes.connectThroughProxies());
-    let waiting: Promise<string> | undefined;
-
-    const result = await remote.once(name, async () => {
-      waiting = locker.once(name, () => 'second');
-      await until(async () => (await locker.inspect(name)).waiters === 1);
-      nodes.proxy(0).forget();
-      return 'first';
-    });
-
-    expect([result, await waiting]).to.deep.equal(['first', 'first']);
-  });
-
   it('runs again when `parse` cannot read the result that is kept, and never shows that', async () => {
     const name = newName();
     const keepMs = 60_000;

@@ -9,9 +9,7 @@ import {Original} from './support/original.js';
 const ONCE = {retryCount: 0};
 const SOON = {retryCount: 400, retryDelay: 10, retryJitter: 0};
 
-describe('holdfast/redlock beside redlock 5', function () {
-  this.timeout(20_000);
-
+describe('holdfast/redlock beside redlock 5', () => {
   for (const layout of layouts) {
     const pairs = [
       ['redlock 5', Original, 'holdfast/redlock', Redlock],

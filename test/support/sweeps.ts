@@ -1,7 +1,7 @@
-// A sweep repeats a test for many cases. `npm test` runs only a sample of the costly sweeps, and
-// the variable `SWEEPS=whole` runs all cases, as `.ci/run` and `npm run test:all` do.
+// A sweep repeats a test for many cases. The script of `npm test` sets `SWEEPS=sample`, and so runs
+// only a sample of the costly sweeps. Every other command runs all cases.
 
-const areWhole = process.env['SWEEPS'] === 'whole';
+const areWhole = process.env['SWEEPS'] !== 'sample';
 
 /** Returns the cases of a sweep that this run has to test. */
 export const sweep = <Case>(

@@ -1,7 +1,7 @@
 import {readToken} from '#internal/protocol/token.js';
 import {Redis, type Cluster} from 'ioredis';
 
-import {startCluster} from './servers/start-cluster.js';
+import {PATIENT_CLUSTER, startCluster} from './servers/start-cluster.js';
 import {startRedisNodes} from './servers/start-redis-nodes.js';
 import {connectTo, type Place} from './place.js';
 
@@ -45,7 +45,10 @@ export async function stopTopologies(): Promise<void> {
 }
 
 async function start(kind: Place['kind'], count: number): Promise<Topology> {
-  const servers = kind === 'cluster' ? await startCluster() : {nodes: await startRedisNodes(count)};
+  const servers =
+    kind === 'cluster'
+      ? await startCluster(PATIENT_CLUSTER)
+      : {nodes: await startRedisNodes(count)};
   const place = {kind, urls: servers.nodes.map(({url}) => url)};
   const clients = new Set<Redis | Cluster>();
   const direct = place.urls.map((url) => new Redis(url));

@@ -1,5 +1,6 @@
 import {expect} from 'chai';
 import * as utilities from 'holdfast/utilities';
+import {countdown} from '../support/countdown.js';
 import {onServer, skip} from './support/servers.js';
 
 describe('the hash utilities', () => {
@@ -56,6 +57,7 @@ describe('the hash utilities', () => {
     });
 
     it('keep the TTL of a field that is incremented, and remove that of one that is set', async function () {
+      const remainingMs = countdown(60_000);
       await server.redis.hset('h', 'counted', '1', 'set', '1');
       const known = await server.redis
         .call('HPEXPIRE', 'h', '60000', 'FIELDS', '2', 'counted', 'set')
@@ -73,7 +75,7 @@ describe('the hash utilities', () => {
       const [counted, set] = (await server.redis.call(
         ...(['HPTTL', 'h', 'FIELDS', '2', 'counted', 'set'] as const),
       )) as number[];
-      expect(counted).to.be.within(59_000, 60_000);
+      expect(counted).to.be.within(...remainingMs());
       expect(set).to.equal(-1);
     });
   });

@@ -23,7 +23,7 @@ async function warningOf(call: () => Promise<unknown>): Promise<string> {
 describe('the lock utilities with a `keyPrefix`', () => {
   for (const keyPrefix of ['jobs:lock:', '']) {
     it(`use the key that an application has used before: "${keyPrefix}7"`, async () => {
-      const redis = new MemoryRedis();
+      const redis = new MemoryRedis({clock: new VirtualClock()});
       const options = {keyPrefix};
 
       await acquireLockWithInfo(redis, '7', 'me', 1000, options);

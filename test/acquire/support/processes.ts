@@ -14,12 +14,12 @@ const worker = fileURLToPath(new URL('../workers/turns.worker.js', import.meta.u
 export const startProcess = (task: Task): ChildProcess =>
   spawn(process.execPath, [worker, JSON.stringify(task)], {stdio: ['ignore', 'pipe', 'inherit']});
 
-/** Defines a test in which three real processes compete for a lock. */
+/** Defines a test in which three real processes compete with `await using`, `using` and `wrap`. */
 export function itTakesTurns(layout: Layout): void {
   it(`hold a lock one at a time, with growing fencing tokens, on ${layout.name}`, async () => {
     const [{place}, apart] = [await layout.get(), await oneNode.get()];
     const name = newName();
-    const task: Task = {place, ledger: at(apart.place.urls, 0), name, turns: 12, ttlMs: 10_000};
+    const task: Task = {place, ledger: at(apart.place.urls, 0), name, turns: 12, ttlMs: 60_000};
 
     const exits = await Promise.all([1, 2, 3].map(() => once(startProcess(task), 'exit')));
 

@@ -1,4 +1,5 @@
 // A process that takes turns with others: node turns.worker.js '{"place": …, "ledger": …, "name": …, "turns": …}'
+import type {Lock} from 'holdfast';
 import {Redis} from 'ioredis';
 
 import {loadHoldfast} from '../../support/built-package.js';
@@ -28,17 +29,24 @@ if (isHanging) {
   const lock = await locker.acquire(name);
   process.stdout.write(`${lock.fence}\n`);
 } else {
+  const work = async (lock: Lock | undefined): Promise<void> => {
+    const count = Number(await book.get(`count:${name}`));
+    const others = await book.incr(`inside:${name}`);
+    await book.rpush(`fences:${name}`, String(lock?.fence));
+    await book.set(`count:${name}`, count + 1);
+    await book.decr(`inside:${name}`);
+    if (others !== 1) await book.incr(`overlaps:${name}`);
+  };
+  const waysToLock = [
+    async () => {
+      await using lock = await locker.acquire(name);
+      await work(lock);
+    },
+    () => locker.using(name, work),
+    locker.wrap(name, () => work(locker.current(name))),
+  ];
   const takeTurns = async (): Promise<void> => {
-    for (let turn = 0; turn < turns; turn += 1) {
-      await locker.using(name, async (lock) => {
-        const count = Number(await book.get(`count:${name}`));
-        const others = await book.incr(`inside:${name}`);
-        await book.rpush(`fences:${name}`, lock.fence);
-        await book.set(`count:${name}`, count + 1);
-        await book.decr(`inside:${name}`);
-        if (others !== 1) await book.incr(`overlaps:${name}`);
-      });
-    }
+    for (let turn = 0; turn < turns; turn += 1) await waysToLock[turn % waysToLock.length]?.();
   };
   await Promise.all([takeTurns(), takeTurns()]);
   await locker.close();

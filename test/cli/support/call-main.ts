@@ -43,3 +43,15 @@ export async function callMain(
     rmSync(trace, {force: true});
   }
 }
+
+/** Runs a command that starts no process; with `input`, for a person who types it at a terminal. */
+export async function callWithInput(
+  urls: readonly string[],
+  args: readonly string[],
+  input?: string,
+): Promise<Omit<Outcome, 'hasRun'>> {
+  const context = fakeContext({REDIS_URLS: urls.join(',')}, input !== undefined);
+  context.stdin.end(input);
+  const code = await main(args, context);
+  return {code, ...context.said};
+}

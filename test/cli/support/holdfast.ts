@@ -8,6 +8,7 @@ import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 
 import {PACKAGE} from '../../support/built-package.js';
+import {isCode} from '../../support/fresh-copy.js';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 const COMPILED = join(ROOT, '.cache');
@@ -97,5 +98,3 @@ async function loadMainIn(folder: string): Promise<typeof main> {
   }
   return ((await import(join(folder, 'cli/main.js'))) as {main: typeof main}).main;
 }
-
-const isCode = (path: string): boolean => !/\.(?:ts|map)$/.test(path);

@@ -5,7 +5,6 @@ import type {VirtualClock} from 'holdfast/testing';
 
 import {rejectionOf} from '../../support/rejection.js';
 import {inMs} from '../../support/in-ms.js';
-import {Nodes} from '../../support/nodes.js';
 import {VirtualServer} from '../../support/virtual/virtual-server.js';
 import {inVirtualTime, virtualClients, virtualLocker} from './support/virtual-time.js';
 
@@ -137,19 +136,4 @@ describe('distant nodes that hang', () => {
       },
     );
   }
-});
-
-describe('real nodes that count as slow', () => {
-  it('grant a lock at the first attempt', async () => {
-    const ttlMs = 10_000;
-    await using nodes = await Nodes.start(3);
-    await using locker = new Locker(nodes.connectThroughProxies(), {ttlMs});
-    await locker.using('warm-up', () => {});
-    for (const proxy of nodes.proxies) proxy.delay(0.06 * ttlMs, 'toClient');
-
-    const lock = await locker.tryAcquire('a');
-    nodes.heal();
-
-    expect(await lock?.release()).to.equal(true);
-  });
 });

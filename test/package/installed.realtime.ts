@@ -1,0 +1,44 @@
+import {expect} from 'chai';
+import {execFile} from 'node:child_process';
+import {writeFile} from 'node:fs/promises';
+import {join} from 'node:path';
+import {promisify} from 'node:util';
+
+import {copyBeside} from '../cli/support/holdfast.js';
+import {concurrentTests} from '../support/concurrent-tests.js';
+import type {RedisServer} from '../support/servers/redis-server.js';
+import {startRedis} from '../support/servers/start-redis.js';
+import {WITH_IMPORT, WITH_REQUIRE} from './support/programs.js';
+import {Project} from '../support/project.js';
+
+describe('the installed package', () => {
+  const together = concurrentTests();
+  let project: Project;
+  let server: RedisServer;
+  let env: NodeJS.ProcessEnv;
+
+  before(async () => {
+    [project, server] = await Promise.all([Project.create(), startRedis()]);
+    env = {REDIS_URL: server.url, REDIS_URLS: server.url};
+  });
+
+  after(() => Promise.all([project[Symbol.asyncDispose](), server.stop()]));
+
+  together('extends locks in a worker thread', async () => {
+    await project.write({'a.cjs': WITH_REQUIRE});
+
+    expect(await project.run(process.execPath, ['a.cjs'], env)).to.equal('true');
+  });
+
+  together('extends locks in a worker thread with iovalkey alone', async () => {
+    await using own = await startRedis();
+    await using copy = await copyBeside('iovalkey');
+    const program = join(copy.folder, 'app.mjs');
+    await writeFile(program, WITH_IMPORT.replace('ioredis', 'iovalkey'));
+
+    const options = {cwd: copy.folder, env: {...process.env, REDIS_URL: own.url}};
+    const {stdout} = await promisify(execFile)(process.execPath, [program], options);
+
+    expect(stdout).to.equal('true\n');
+  });
+});
