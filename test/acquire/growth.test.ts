@@ -1,10 +1,6 @@
 import {expect} from 'chai';
 
 import {MemoryNodes} from '../support/memory-nodes.js';
-import {describeSteps} from './support/steps.js';
-
-// growth.slow.ts has the other scenarios.
-describeSteps(['are refused while later callers wait']);
 
 describe('a process that waits for many names', () => {
   const nodes = new MemoryNodes();

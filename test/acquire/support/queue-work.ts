@@ -7,6 +7,7 @@ import {Machine, MemoryRedis} from 'holdfast/testing';
 import type {MemoryNodes} from '../../support/memory-nodes.js';
 import {at} from '../../support/nodes.js';
 import {IN_ORDER, keepWatching} from './long-queue.js';
+import {skipInSample} from '../../support/sweeps.js';
 
 /**
  * Stands before a script, and counts its commands, the items of their replies, and each 100 bytes.
@@ -152,7 +153,8 @@ export function itCostsTheSame(memory: MemoryNodes, who: string): void {
   const scene = SCENES[who];
   if (scene === undefined) throw new RangeError(`There is no scene "${who}"`);
 
-  it(`costs Redis the same for ${who}, however many wait`, async () => {
+  it(`costs Redis the same for ${who}, however many wait`, async function () {
+    skipInSample(this);
     const few = await workPerRequest(memory, scene, 40);
     const many = await workPerRequest(memory, scene, 160);
 

@@ -1,15 +1,21 @@
-import {connecting} from '../../support/clients/clients.js';
+import {ioredisPackages, nodeRedisPackages} from '../../support/clients/packages.js';
 import {ADDRESSINGS} from './support/failing-group.js';
 import {checkScene, KINDS} from './support/sentinel-table.js';
 
-const libraries = connecting.map(({name}) => name);
+// Each package has a busy process. All of them together would starve beside other test files.
+const FAMILIES = [ioredisPackages, nodeRedisPackages].map((family) =>
+  family.map(({title}) => title),
+);
 
 describe('every client in every state gets no second lock, and keeps its writes,', function () {
   this.timeout(180_000);
 
   for (const kind of Object.keys(KINDS) as (keyof typeof KINDS)[]) {
     for (const addressing of ADDRESSINGS) {
-      it(`in ${kind}, with ${addressing}`, () => checkScene({kind, addressing, libraries}));
+      for (const libraries of FAMILIES) {
+        it(`in ${kind}, with ${addressing}: ${libraries.join(', ')}`, () =>
+          checkScene({kind, addressing, libraries}));
+      }
     }
   }
 });

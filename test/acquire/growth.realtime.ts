@@ -1,0 +1,4 @@
+import {describeSteps} from './support/steps.js';
+
+// growth.slow.ts has the other scenarios.
+describeSteps(['are refused while later callers wait']);

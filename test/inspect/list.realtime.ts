@@ -1,0 +1,26 @@
+import {expect} from 'chai';
+import {Locker, QuorumError} from 'holdfast';
+import {Cluster} from 'ioredis';
+
+import {closing} from '../support/clients/closing.js';
+import {at} from '../support/nodes.js';
+import {rejectionOf} from '../support/rejection.js';
+import {PATIENT_CLUSTER, startCluster} from '../support/servers/start-cluster.js';
+import {until} from '../support/until.js';
+import {namesOf} from '../support/listed.js';
+
+describe('list, on a Cluster that has lost a master', () => {
+  it('throws, and does not leave out the locks of that master', async () => {
+    await using cluster = await startCluster(PATIENT_CLUSTER);
+    const [{host, port}, dying] = [at(cluster.nodes, 0), at(cluster.nodes, 2)];
+    const client = new Cluster([{host, port}]).on('error', () => {});
+    using _ = closing(() => client.disconnect());
+    await using locker = new Locker(client, {timeoutMs: 2000});
+    await namesOf(locker);
+
+    await dying.kill();
+    await until(() => client.nodes('master').length === 2);
+
+    expect(await rejectionOf(namesOf(locker))).to.be.an.instanceOf(QuorumError);
+  });
+});
