@@ -12,7 +12,9 @@ import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {cluster, oneNode} from '../support/topologies.js';
 import {freePort} from '../support/servers/free-port.js';
+import {call} from '../support/servers/group.js';
 import {Proxy} from '../support/servers/proxy.js';
+import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {startSentinel, type SentinelGroup} from '../support/servers/start-sentinel.js';
 import {until} from '../support/until.js';
@@ -22,6 +24,27 @@ import {copyBeside, holdfast} from './support/holdfast.js';
 
 /** Version 5 of redis ignores `keyPrefix`, which these tests use, so it has a test of its own. */
 const PACKAGES = ALL_PACKAGES.filter((name) => name !== 'redis5');
+
+/** Asks a sentinel for the master `other`, and calls `afterRefusal` while the command still waits. */
+async function askForUnknownMaster(
+  afterRefusal: (sentinel: RedisServer) => Promise<unknown>,
+): Promise<Outcome> {
+  await using sentinel = await startRedis({args: ['--sentinel'], config: ''});
+  const admin = new Redis(sentinel.url, {enableReadyCheck: false, protocol: 2});
+  using _ = closing(() => admin.disconnect());
+  const connections = async () =>
+    Number(/total_connections_received:(\d+)/.exec(await admin.info('stats'))?.[1]);
+  const before = await connections();
+
+  const running = callMain(
+    [`redis+sentinel://${sentinel.host}:${sentinel.port}/other`],
+    ['who', 'x'],
+  );
+  // The client connects a second time only after it has reported the first reply.
+  await until(async () => (await connections()) >= before + 2);
+  await afterRefusal(sentinel);
+  return await running;
+}
 
 describe('the command line', function () {
   this.timeout(30_000);
@@ -200,19 +223,19 @@ describe('the command line', function () {
       expectAll([sentinelUrl('other')], 64, 'No such master'));
 
     it('exits with 64 when Sentinel does not know the master, and then falls silent', async () => {
-      await using sentinel = await startRedis({args: ['--sentinel'], config: ''});
-      const admin = new Redis(sentinel.url, {enableReadyCheck: false, protocol: 2});
-      using _ = closing(() => admin.disconnect());
-      const url = `redis+sentinel://${sentinel.host}:${sentinel.port}/other`;
+      const {code, stderr} = await askForUnknownMaster((sentinel) => sentinel.pause());
 
-      const running = callMain([url], ['who', 'x']);
-      // The client asks a second time only after it has reported the first reply.
-      await until(async () => /total_error_replies:(?![01]\b)/.test(await admin.info('stats')));
-      await sentinel.pause();
-
-      const {code, stderr} = await running;
       expect(stderr).to.contain('No such master');
       expect(code).to.equal(64);
+    });
+
+    it('exits with 69 when Sentinel names the master after all, and that master is down', async () => {
+      const {code, stderr} = await askForUnknownMaster(async (sentinel) =>
+        call(sentinel, 'SENTINEL', 'MONITOR', 'other', sentinel.host, `${await freePort()}`, '1'),
+      );
+
+      expect(stderr).to.contain('ECONNREFUSED');
+      expect(code).to.equal(69);
     });
   });
 
