@@ -21,7 +21,7 @@ import type {Link} from '../../common/ordered-list.js';
 import type {NodeError} from '../../errors.js';
 import {ClientClosedError} from '../clients/client.js';
 import type {Channel, Connection} from '../connection/connection.js';
-import {consequenceOf, isAnswer, isNoScript, isRefusal} from '../errors/explain.js';
+import {isAnswer, isNoScript, isRefusal, suggestsReplica} from '../errors/explain.js';
 import {probe} from '../scripts.generated.js';
 import type {Deliveries} from './deliveries.js';
 import {areKeysMoving, mayMeetMovingKeys} from './moving-keys.js';
@@ -252,7 +252,7 @@ export class Delivery {
       if (hasClientTimedOut) this.#clientTimedOut();
       else connection.lost();
     }
-    if (consequenceOf(error) === 'find-master') onReplica();
+    if (suggestsReplica(error, call.script)) onReplica();
     const failure = isRefusal(error) && !this.#isRepeated ? 'unexecuted' : 'lost';
     call.failed(node, error, this.#isSuperseded ? 'superseded' : failure, this.#isRepeated);
   }

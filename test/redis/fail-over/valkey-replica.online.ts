@@ -3,6 +3,7 @@
 import {expect} from 'chai';
 import {Locker, NodeError} from 'holdfast';
 import {Cluster} from 'ioredis';
+import {mock} from 'node:test';
 
 import {closing} from '../../support/clients/closing.js';
 import {nodeRedisPackages, type NodeRedisPackage} from '../../support/clients/packages.js';
@@ -67,7 +68,7 @@ describe('a Cluster of Valkey 9.1', () => {
     });
   }
 
-  it('does not repeat a guarded script that has stopped at a key of another master', async () => {
+  it('neither repeats a guarded script that has stopped at a foreign key, nor leaves the master', async () => {
     const {master, place} = group;
     await using other = await valkey.start({args: ['--cluster-enabled', 'yes']});
     const otherId = String(await call(other, 'CLUSTER', 'MYID'));
@@ -79,12 +80,16 @@ describe('a Cluster of Valkey 9.1', () => {
     await using locker = new Locker(client);
     const lock = await locker.acquire('{order}');
 
+    // Each connection of holdfast to a master begins as a duplicate of the client's connection.
+    const duplicate = mock.method(at(client.nodes('master'), 0), 'duplicate');
+
     const script = "redis.call('INCR', KEYS[1]) redis.call('GET', 'elsewhere')";
     const error = await rejectionOf(lock.guard.eval(script, {keys: ['{order}:runs']}));
 
     expect(error).to.be.an.instanceOf(NodeError).and.include({replyCode: 'ERR'});
     expect(String(error)).to.include('non local key');
     expect(await client.get('{order}:runs')).to.equal('1');
+    expect(duplicate.mock.callCount()).to.equal(0);
     expect(await lock.release()).to.equal(true);
   });
 });
