@@ -94,5 +94,35 @@ for (const count of [1, 3]) {
       expect(listenersOf(signal)).to.equal(0);
       expect(await nodes.get(keyOf(name))).to.deep.equal(nodes.servers.map(() => lock.token));
     });
+
+    it('of a caller in the local queue leaves the others in their order', async () => {
+      const name = newName();
+      const lock = await locker.acquire(name);
+      const controller = new AbortController();
+      const turns: string[] = [];
+      const waiting = rejectionOf(locker.acquire(name, {signal: controller.signal}));
+      const next = locker.using(name, () => turns.push('next'));
+
+      controller.abort('enough');
+      const reason = await waiting;
+      const during = [...turns];
+      await lock.release();
+      await next;
+
+      expect(reason).to.equal('enough');
+      expect(during).to.deep.equal([]);
+      expect(turns).to.deep.equal(['next']);
+    });
+
+    it('after the lock was acquired has no effect', async () => {
+      const controller = new AbortController();
+      const lock = await locker.acquire(newName(), {signal: controller.signal});
+
+      controller.abort();
+
+      expect(lock.isHeld).to.equal(true);
+      expect(lock.signal.aborted).to.equal(false);
+      expect(await lock.release()).to.equal(true);
+    });
   });
 }

@@ -3,7 +3,6 @@ import {Locker, LockTimeoutError} from 'holdfast';
 
 import {rejectionOf} from '../support/rejection.js';
 import {seededRandom, shuffle} from '../support/shuffle.js';
-import {callsOf} from '../support/stats.js';
 import {until} from '../support/until.js';
 import {lockersOn} from '../support/lockers.js';
 import {MemoryNodes} from '../support/memory-nodes.js';
@@ -83,25 +82,6 @@ for (const layout of [oneNode, threeNodes, cluster]) {
       expect(error).to.be.an.instanceOf(LockTimeoutError);
       expect((error as Error).message).to.include('a caller of this process that waits');
       expect(await (await both).release()).to.equal(true);
-    });
-
-    it('is notified and acquired when another process has released the last of them', async () => {
-      const [a = '', b = ''] = newNames(2);
-      const lock = await lockers.one.acquire(a);
-      const waiting = lockers.other.acquire([a, b]);
-      await until(async () => {
-        const info = await lockers.one.inspect(a);
-        return info.nodes.every(({waiters}) => waiters === 1);
-      });
-
-      const published = (): Promise<string> =>
-        Promise.all(lockers.topology.direct.map((redis) => callsOf(redis, 'publish'))).then(String);
-      const before = await published();
-
-      await lock.release();
-
-      expect(await published()).to.not.equal(before);
-      expect(await (await waiting).release()).to.equal(true);
     });
 
     for (const mode of ['exclusive', 'shared'] as const) {

@@ -1,6 +1,4 @@
 import {expect} from 'chai';
-import {Locker, type LockerOptions, type RedisClient} from 'holdfast';
-import type {Cluster, Redis} from 'ioredis';
 import {setTimeout as pass} from 'node:timers/promises';
 
 import {sweep} from '../support/sweeps.js';
@@ -10,38 +8,9 @@ import {isGrowing} from '../support/is-growing.js';
 import {newName} from '../support/names.js';
 import {at, keyOf, queueKeyOf} from '../support/nodes.js';
 import {cluster, oneNode, type Topology} from '../support/topologies.js';
+import {Lockers} from './support/queuing-lockers.js';
 
 // A waiter that depended on the TTL would time out.
-const patient = {ttlMs: 60_000, timeoutMs: 20_000};
-
-/** The lockers of one test. Each is a process of its own for the wait queue. */
-class Lockers {
-  readonly #all: Locker[] = [];
-  readonly #connect: () => readonly (Redis | Cluster)[];
-
-  constructor(connect: () => readonly (Redis | Cluster)[]) {
-    this.#connect = connect;
-  }
-
-  create(
-    client: RedisClient | Redis | Cluster = at(this.#connect(), 0),
-    options: LockerOptions = patient,
-  ): Locker {
-    const locker = new Locker(client, options);
-    this.#all.push(locker);
-    return locker;
-  }
-
-  /** Resolves when so many processes wait for a lock. */
-  async haveQueued(name: string, count: number): Promise<void> {
-    const [observer = this.create()] = this.#all;
-    await until(async () => (await observer.inspect(name)).waiters === count);
-  }
-
-  async close(): Promise<void> {
-    await Promise.all(this.#all.splice(0).map((locker) => locker.close()));
-  }
-}
 
 for (const layout of [oneNode, cluster]) {
   describe(`the wait queue on ${layout.name}`, () => {

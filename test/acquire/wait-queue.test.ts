@@ -1,52 +1,22 @@
 import {expect} from 'chai';
-import {Locker, LockTimeoutError, type Lock, type LockerOptions, type RedisClient} from 'holdfast';
+import {Locker, LockTimeoutError, type Lock} from 'holdfast';
 import type {MemoryRedis} from 'holdfast/testing';
-import type {Cluster, Redis} from 'ioredis';
+import type {Redis} from 'ioredis';
 
 import {rejectionOf} from '../support/rejection.js';
-import {until} from '../support/until.js';
 import {inMs} from '../support/in-ms.js';
 import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {at, Nodes, queueKeyOf} from '../support/nodes.js';
+import {Lockers, patient} from './support/queuing-lockers.js';
 
 // A waiter that depended on the TTL would time out.
-const patient = {ttlMs: 60_000, timeoutMs: 20_000};
 
 /** The time for a few round trips, in virtual time. */
 const AT_ONCE_MS = 10;
 
 /** The time until a waiter asks again by itself, and has the reply. */
 const NEXT_REFRESH_MS = 300 + AT_ONCE_MS;
-
-/** The lockers of one test. Each is a process of its own for the wait queue. */
-class Lockers {
-  readonly #all: Locker[] = [];
-  readonly #connect: () => readonly (Redis | Cluster)[];
-
-  constructor(connect: () => readonly (Redis | Cluster)[]) {
-    this.#connect = connect;
-  }
-
-  create(
-    client: RedisClient | Redis | Cluster = at(this.#connect(), 0),
-    options: LockerOptions = patient,
-  ): Locker {
-    const locker = new Locker(client, options);
-    this.#all.push(locker);
-    return locker;
-  }
-
-  /** Resolves when so many processes wait for a lock. */
-  async haveQueued(name: string, count: number): Promise<void> {
-    const [observer = this.create()] = this.#all;
-    await until(async () => (await observer.inspect(name)).waiters === count);
-  }
-
-  async close(): Promise<void> {
-    await Promise.all(this.#all.splice(0).map((locker) => locker.close()));
-  }
-}
 
 describe('a process that waits for a lock', () => {
   let nodes: Nodes;

@@ -1,13 +1,47 @@
 import {expect} from 'chai';
-import {Locker} from 'holdfast';
+import {Locker, LockLostError, type Lock} from 'holdfast';
 
+import {until} from '../support/until.js';
 import {newName} from '../support/names.js';
 import {keyOf, Nodes} from '../support/nodes.js';
 import {callsOf} from '../support/stats.js';
 
 describe('closing a locker', () => {
+  let nodes: Nodes;
+
+  before(async () => {
+    nodes = await Nodes.start(3);
+  });
+
+  after(() => nodes.stop());
+
+  afterEach(() => nodes.heal());
+
+  it('aborts the signals of its locks and releases them, also at the end of an await using block', async () => {
+    const names = [newName(), newName()];
+    const reasons: unknown[] = [];
+    const ended: string[] = [];
+    let locks: Lock[];
+    {
+      await using locker = new Locker(nodes.connect(), {ttlMs: 60_000});
+      for (const event of ['released', 'lost'] as const) locker.on(event, () => ended.push(event));
+      locks = await Promise.all(names.map((name) => locker.acquire(name)));
+      for (const {signal} of locks) {
+        signal.addEventListener('abort', () => reasons.push(signal.reason));
+      }
+    }
+
+    expect(reasons).to.have.lengthOf(2);
+    // A deployment is no loss to report.
+    expect(ended).to.deep.equal(['released', 'released']);
+    for (const reason of reasons) expect(reason).to.be.an.instanceOf(LockLostError);
+    expect(locks.map(({isHeld}) => isHeld)).to.deep.equal([false, false]);
+    for (const name of names) {
+      await until(async () => (await nodes.count(keyOf(name))) === 0);
+    }
+  });
+
   it('waits for the release of what a lost vote has acquired', async () => {
-    await using nodes = await Nodes.start(3);
     const name = newName();
     const locker = new Locker(nodes.connectThroughProxies(), {ttlMs: 30_000, nodeTimeoutMs: 3000});
     await locker.using(newName('warm-up'), () => {});

@@ -1,5 +1,5 @@
 import {expect} from 'chai';
-import {Locker, LockerClosedError, LockLostError, type Lock} from 'holdfast';
+import {Locker, LockerClosedError} from 'holdfast';
 import {MemoryRedis} from 'holdfast/testing';
 import {Redis} from 'ioredis';
 
@@ -20,30 +20,6 @@ describe('closing a locker', () => {
   after(() => nodes.stop());
 
   afterEach(() => nodes.heal());
-
-  it('aborts the signals of its locks and releases them, also at the end of an await using block', async () => {
-    const names = [newName(), newName()];
-    const reasons: unknown[] = [];
-    const ended: string[] = [];
-    let locks: Lock[];
-    {
-      await using locker = new Locker(nodes.connect(), {ttlMs: 60_000});
-      for (const event of ['released', 'lost'] as const) locker.on(event, () => ended.push(event));
-      locks = await Promise.all(names.map((name) => locker.acquire(name)));
-      for (const {signal} of locks) {
-        signal.addEventListener('abort', () => reasons.push(signal.reason));
-      }
-    }
-
-    expect(reasons).to.have.lengthOf(2);
-    // A deployment is no loss to report.
-    expect(ended).to.deep.equal(['released', 'released']);
-    for (const reason of reasons) expect(reason).to.be.an.instanceOf(LockLostError);
-    expect(locks.map(({isHeld}) => isHeld)).to.deep.equal([false, false]);
-    for (const name of names) {
-      await until(async () => (await nodes.count(keyOf(name))) === 0);
-    }
-  });
 
   it('is what everybody is told whose call it has ended', async () => {
     // It has not connected yet, so nothing can be sent.

@@ -136,7 +136,8 @@ describe('a lock', () => {
 
     for (const redis of nodes.direct) {
       for (const key of await redis.keys(`*${name}*`)) {
-        expect(await redis.pttl(key), key).to.be.above(0);
+        // A brief key of a probe may be gone by now. -1 stands for a key without a TTL.
+        expect(await redis.pttl(key), key).to.not.equal(-1);
       }
     }
 

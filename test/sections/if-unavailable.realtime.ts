@@ -6,19 +6,7 @@ import {concurrentTests} from '../support/concurrent-tests.js';
 import {rejectionOf} from '../support/rejection.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
-
-const ifUnavailable = (): string => 'unlocked';
-const work = (): string => 'locked';
-
-/** Each call that takes the option. */
-const CALLS: Record<string, (locker: Locker) => Promise<unknown>> = {
-  using: (locker) => locker.using('a', {ifUnavailable}, work),
-  'using with ifBusy': (locker) => locker.using('a', {ifUnavailable, ifBusy: 'skip'}, work),
-  wrap: (locker) => locker.wrap('a', work, {ifUnavailable})(),
-  once: (locker) => locker.once('a', work, {ifUnavailable}),
-  'using of a semaphore': (locker) =>
-    locker.semaphore('a', {permits: 2}).using({ifUnavailable}, work),
-};
+import {CALLS, ifUnavailable, work} from './support/fallback-calls.js';
 
 describe('ifUnavailable on a real server', () => {
   const together = concurrentTests();

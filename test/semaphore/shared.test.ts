@@ -2,7 +2,6 @@ import {expect} from 'chai';
 import {Locker} from 'holdfast';
 
 import {rejectionOf} from '../support/rejection.js';
-import {until} from '../support/until.js';
 import {lockersOn} from '../support/lockers.js';
 import {newName} from '../support/names.js';
 import {layouts} from '../support/topologies.js';
@@ -43,22 +42,6 @@ for (const layout of layouts) {
       const sorted = fences.toSorted((a, b) => a - b);
       expect(fences).to.deep.equal(sorted);
       expect(new Set(fences).size).to.equal(8);
-    });
-
-    it('admits a waiting exclusive holder before readers that come later', async () => {
-      const {one, other} = lockers;
-      const name = newName();
-      const reader = await one.acquire(name, {mode: 'shared'});
-      const writing = other.acquire(name);
-      await until(async () => (await one.inspect(name)).waiters > 0);
-
-      const late = one.tryAcquire(name, {mode: 'shared'});
-      expect(await late).to.equal(undefined);
-      await reader.release();
-      const writer = await writing;
-
-      expect(writer.isHeld).to.equal(true);
-      await writer.release();
     });
   });
 }

@@ -28,10 +28,16 @@ export async function endlessKeys(): Promise<readonly string[]> {
   return keys.flat();
 }
 
+/** This runs after each test file, when a request for each key would take longer than most files. */
+const KEYS_WITHOUT_TTL = `
+local found = {}
+for _, key in ipairs(redis.call('KEYS', '*')) do
+  if redis.call('PTTL', key) == -1 then found[#found + 1] = key end
+end
+return found`;
+
 async function endlessKeysOf(redis: Redis): Promise<readonly string[]> {
-  const keys = await redis.keys('*');
-  const ttls = await Promise.all(keys.map((key) => redis.pttl(key)));
-  const endless = keys.filter((_, index) => ttls[index] === -1);
+  const endless = (await redis.eval(KEYS_WITHOUT_TTL, 0)) as string[];
   const values = await Promise.all(endless.map((key) => redis.get(key).catch(() => '')));
   // Tests store values of their own, also in the place of a lock.
   return endless.filter((key, index) => BESIDE.test(key) || readToken(values[index] ?? ''));

@@ -1,5 +1,6 @@
 import {expect} from 'chai';
-import {Locker, LockTimeoutError, QuorumError} from 'holdfast';
+import type {Locker} from 'holdfast';
+import {LockTimeoutError, QuorumError} from 'holdfast';
 import {Redlock} from 'holdfast/redlock';
 import type {VirtualClock} from 'holdfast/testing';
 

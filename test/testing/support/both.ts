@@ -3,6 +3,7 @@ import type {RedisClient} from 'holdfast';
 import {MemoryRedis} from 'holdfast/testing';
 import {Redis} from 'ioredis';
 
+import {isRedis7} from '../../support/servers/major-version.js';
 import type {RedisServer} from '../../support/servers/redis-server.js';
 import {startRedis} from '../../support/servers/start-redis.js';
 
@@ -53,6 +54,19 @@ export class Both implements AsyncDisposable {
     this.real.disconnect();
     await this.#server.stop();
   }
+}
+
+/** Starts both for the enclosing `describe`, and empties them before each test. */
+export function compareWithServer(onStarted: (both: Both) => void): void {
+  let both: Both;
+  before(async function () {
+    both = await Both.start();
+    onStarted(both);
+    // A node in memory has the error messages of Redis 7.
+    if (!(await isRedis7(both.real))) this.skip();
+  });
+  beforeEach(() => both.clear());
+  after(() => both[Symbol.asyncDispose]());
 }
 
 /** Returns the reply, or the text of the error without the parts that differ between versions of Redis. */

@@ -1,0 +1,35 @@
+import {clientOf} from '#internal/redis/clients/index.js';
+import {replicated} from '#internal/redis/connection/replicated-client.js';
+import {expect} from 'chai';
+import {Redis} from 'ioredis';
+
+import {closing} from '../support/clients/closing.js';
+import {startRedis} from '../support/servers/start-redis.js';
+import {usedBytes} from '../support/used-bytes.js';
+
+describe('the client for `replicas`', () => {
+  it('forgets the closed connections to former masters', async () => {
+    await using server = await startRedis();
+    const redis = new Redis(server.url);
+    using _ = closing(() => redis.disconnect());
+    const adapted = clientOf(redis);
+    const opened: WeakRef<{close(): void}>[] = [];
+    const open = () => {
+      const connection = adapted.masterOf?.('order')?.open() ?? expect.fail();
+      opened.push(new WeakRef(connection));
+      return connection;
+    };
+    // Each script finds another master, as if every restart gave a server a new address.
+    const masterOf = () => ({id: opened.length, open});
+    const client = replicated({...adapted, masterOf}, 0, {replicas: 1, timeoutMs: 100});
+
+    for (let restarts = 0; restarts < 10; restarts += 1) {
+      await client.sendScript?.('EVAL', ['return 1', '0'], false, () => () => {});
+      opened.at(-1)?.deref()?.close();
+    }
+    await usedBytes();
+
+    expect(opened).to.have.lengthOf(10);
+    expect(opened.filter((each) => each.deref() !== undefined)).to.have.lengthOf.below(5);
+  });
+});
