@@ -1,7 +1,6 @@
 import {expect} from 'chai';
 import {setTimeout as pass} from 'node:timers/promises';
 
-import {sweep} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {Contender} from '../support/contender.js';
 import {isGrowing} from '../support/is-growing.js';
@@ -46,7 +45,7 @@ for (const layout of [oneNode, cluster]) {
       expect(fences).to.satisfy(isGrowing);
     });
 
-    for (const signal of sweep(['SIGKILL', 'SIGSTOP'] as const, () => layout === oneNode)) {
+    for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
       it(`skips a waiter whose process got ${signal}`, async () => {
         const name = newName();
         const lock = await lockers.create().acquire(name);

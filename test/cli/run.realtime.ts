@@ -8,7 +8,6 @@ import {isRunning, isStopped} from '../support/is-running.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
 import {freePort} from '../support/servers/free-port.js';
-import {sweep} from '../support/sweeps.js';
 import {layouts, oneNode} from '../support/topologies.js';
 import {haveReplicated} from '../support/servers/start-replicated.js';
 import {startRedis} from '../support/servers/start-redis.js';
@@ -196,7 +195,7 @@ describe('holdfast run', function () {
     });
 
     const codes = {SIGINT: 130, SIGTERM: 143, SIGHUP: 129, SIGUSR1: 138};
-    for (const [signal, code] of sweep(Object.entries(codes), ([each]) => each === 'SIGTERM')) {
+    for (const [signal, code] of Object.entries(codes)) {
       it(`while the command runs: forwards ${signal}, and releases the lock`, async () => {
         const name = newName();
         const one = await runOn([name]);

@@ -7,13 +7,12 @@ import {fileURLToPath} from 'node:url';
 import {CONTAINER, canContain, firstProcessOf} from '../support/container.js';
 import {newName} from '../support/names.js';
 import {at, keyOf} from '../support/nodes.js';
-import {sweep} from '../support/sweeps.js';
 import {oneNode} from '../support/topologies.js';
 
 const worker = fileURLToPath(new URL('workers/stopped.worker.js', import.meta.url));
 
 describe('a process with releaseOnExit', () => {
-  for (const signal of sweep(['SIGTERM', 'SIGINT'] as const, (each) => each === 'SIGTERM')) {
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     it(`releases its locks on ${signal}, and ends by that signal`, async () => {
       const {place, direct} = await oneNode.get();
       const redis = at(direct, 0);
@@ -30,7 +29,7 @@ describe('a process with releaseOnExit', () => {
     });
   }
 
-  for (const name of sweep(['signal-exit', 'signal-exit3'], (each) => each === 'signal-exit')) {
+  for (const name of ['signal-exit', 'signal-exit3']) {
     it(`ends beside ${name}, which ends it only when nobody else listens`, async () => {
       const {place} = await oneNode.get();
       const child = spawn(process.execPath, [worker, at(place.urls, 0), newName(), name]);

@@ -5,7 +5,6 @@ import {promisify} from 'node:util';
 
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
-import {sweep} from '../support/sweeps.js';
 import {ROOT} from '../support/pages/pages.js';
 
 const run = promisify(execFile);
@@ -26,8 +25,6 @@ const EXAMPLES: Readonly<Record<string, readonly RegExp[]>> = {
   'refresh-token': [/20 requests in 4 processes got: token 1\n/, /refreshed once\n/],
 };
 
-const SWEPT = sweep(Object.entries(EXAMPLES), (_, index) => index % 4 === 2);
-
 // Files that examples share.
 const PARTS = ['redis'];
 
@@ -42,7 +39,7 @@ describe('the examples', function () {
     redis = await startRedis();
     const env = {...process.env, REDIS_URL: redis.url};
     outputs = new Map(
-      SWEPT.map(([name]) => {
+      Object.entries(EXAMPLES).map(([name]) => {
         const output = run(process.execPath, [`${FOLDER}${name}.js`], {env});
         // Its test reports it.
         output.catch(() => {});
@@ -59,7 +56,7 @@ describe('the examples', function () {
     expect(files).to.have.members([...Object.keys(EXAMPLES), ...PARTS]);
   });
 
-  for (const [name, expected] of SWEPT) {
+  for (const [name, expected] of Object.entries(EXAMPLES)) {
     it(`do what they say: ${name}`, async () => {
       const {stdout = ''} = (await outputs.get(name)) ?? {};
 

@@ -3,7 +3,6 @@ import {Redis} from 'ioredis';
 
 import {Project} from '../support/project.js';
 import {startRedis} from '../support/servers/start-redis.js';
-import {sweep} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {codeBlocks} from '../support/pages/code-blocks.js';
 import {read} from '../support/pages/pages.js';
@@ -97,8 +96,6 @@ const STEPS: Readonly<Record<string, Step>> = {
   },
 };
 
-const SWEPT = sweep(Object.entries(STEPS), (_, index) => index % 4 === 0);
-
 // The files are run unchanged, in a project that has installed the packed package.
 describe(`the tutorial, on Node.js ${process.versions.node},`, function () {
   this.timeout(120_000);
@@ -123,7 +120,7 @@ describe(`the tutorial, on Node.js ${process.versions.node},`, function () {
     const blocks = codeBlocks.filter(({place}) => place.startsWith(PAGE));
     project = await Project.create();
     await project.write(Object.fromEntries(blocks.map(({file, code}) => [file, code])));
-    outcomes = new Map(SWEPT.map(([title, step]) => [title, follow(step)]));
+    outcomes = new Map(Object.entries(STEPS).map(([title, step]) => [title, follow(step)]));
     // Each test reports the failure of its step.
     for (const outcome of outcomes.values()) outcome.catch(() => {});
   });
@@ -133,5 +130,5 @@ describe(`the tutorial, on Node.js ${process.versions.node},`, function () {
     await project[Symbol.asyncDispose]();
   });
 
-  for (const [title] of SWEPT) it(title, () => outcomes.get(title));
+  for (const [title] of Object.entries(STEPS)) it(title, () => outcomes.get(title));
 });

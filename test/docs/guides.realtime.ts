@@ -7,7 +7,6 @@ import {mock} from 'node:test';
 
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
-import {skipInSample, sweep} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {codeBlocks, type CodeBlock} from '../support/pages/code-blocks.js';
 import {environmentOf, installedCopyOf, transpilePages} from '../support/pages/compiled-pages.js';
@@ -71,8 +70,7 @@ describe('the advice in the guides', () => {
     await server.stop();
   });
 
-  it('lets a standby lead when the leader gets SIGTERM', async function () {
-    skipInSample(this);
+  it('lets a standby lead when the leader gets SIGTERM', async () => {
     const leader = programs.run('indexer');
     await until(() => leader.lines.length > 0, 20_000);
     const standby = programs.run('indexer');
@@ -85,7 +83,7 @@ describe('the advice in the guides', () => {
     await until(() => standby.lines.length > 0, 20_000);
   });
 
-  for (const signal of sweep(['SIGTERM', 'SIGINT'] as const, (each) => each === 'SIGTERM')) {
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     it(`lets a leader finish its work although ${signal} comes twice`, async () => {
       await using own = await startRedis();
       const leader = programs.run('indexer', {

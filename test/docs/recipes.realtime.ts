@@ -3,7 +3,6 @@ import {Redis} from 'ioredis';
 
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
-import {skipInSample} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {codeBlocks} from '../support/pages/code-blocks.js';
 import {environmentOf, installedCopyOf, transpilePages} from '../support/pages/compiled-pages.js';
@@ -39,8 +38,7 @@ describe('the recipes', () => {
     await server.stop();
   });
 
-  it('run a cron job on one of many machines', async function () {
-    skipInSample(this);
+  it('run a cron job on one of many machines', async () => {
     const machines = Array.from({length: 4}, () => programs.run('cron'));
 
     const codes = await Promise.all(machines.map(({exit}) => exit));

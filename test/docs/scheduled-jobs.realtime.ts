@@ -8,7 +8,6 @@ import {Deferred} from '../support/deferred.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {rejectionOf} from '../support/rejection.js';
-import {skipInSample} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {codeBlocks, type CodeBlock} from '../support/pages/code-blocks.js';
 import {environmentOf, installedCopyOf, transpilePages} from '../support/pages/compiled-pages.js';
@@ -105,8 +104,7 @@ describe('the recipes for scheduled jobs', () => {
     expect(await redis.ttl('lock:report:2030-01-01')).to.be.above(86_400);
   });
 
-  it('run the hourly job once in each hour, although the leader changes', async function () {
-    skipInSample(this);
+  it('run the hourly job once in each hour, although the leader changes', async () => {
     const first = programs.run('hourly', {HOUR: '1'});
     await until(() => first.lines.length === 1, PATIENCE_MS);
     const second = programs.run('hourly', {HOUR: '1'});

@@ -10,7 +10,6 @@ import {startProxy} from '../support/servers/proxy.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {rejectionOf} from '../support/rejection.js';
-import {skipInSample} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {blocksWithImports, withTimeoutOfTest} from '../support/pages/code-blocks.js';
 import {environmentOf, transpilePages} from '../support/pages/compiled-pages.js';
@@ -120,8 +119,7 @@ describe('the recipes that stream a response', () => {
       await noPermitIsHeld();
     });
 
-    it('take no permit for a client that has left while it waited', async function () {
-      skipInSample(this);
+    it('take no permit for a client that has left while it waited', async () => {
       const route = await start({TIMEOUT_MS: '600000'});
       await using _ = await answers.acquire({permits: PERMITS});
       const leaving = new AbortController();
@@ -135,16 +133,14 @@ describe('the recipes that stream a response', () => {
       expect(begun).to.deep.equal([]);
     });
 
-    it('reply 429 when no permit becomes free', async function () {
-      skipInSample(this);
+    it('reply 429 when no permit becomes free', async () => {
       const route = await start({TIMEOUT_MS: '1500'});
       await using _ = await answers.acquire({permits: PERMITS});
 
       expect((await route.ask()).status).to.equal(429);
     });
 
-    it('break the answer off when the permit is lost', async function () {
-      skipInSample(this);
+    it('break the answer off when the permit is lost', async () => {
       const route = await start();
       const response = await route.ask();
 
@@ -154,8 +150,7 @@ describe('the recipes that stream a response', () => {
       await modelWasCancelled();
     });
 
-    it('reply 503 while Redis is down', async function () {
-      skipInSample(this);
+    it('reply 503 while Redis is down', async () => {
       await using down = await startProxy(server);
       down.refuse();
       const route = await start({REDIS_0: down.url, TIMEOUT_MS: '300'});

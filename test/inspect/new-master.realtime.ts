@@ -8,7 +8,6 @@ import {at} from '../support/nodes.js';
 import {startCluster} from '../support/servers/start-cluster.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {slotOf} from '../support/slot-of.js';
-import {sweepOfClients} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {namesOf} from '../support/listed.js';
 
@@ -18,9 +17,7 @@ describe('list, on a Cluster', () => {
     await using added = await startRedis({args: ['--cluster-enabled', 'yes']});
     const master = at(cluster.nodes, 0);
     const [first, second] = [new Redis(master.url), new Redis(added.url)];
-    const clients = await Promise.all(
-      sweepOfClients(connecting).map((library) => library.open(placeOf(cluster))),
-    );
+    const clients = await Promise.all(connecting.map((library) => library.open(placeOf(cluster))));
     const lockers = clients.map(({client}) => new Locker(client));
     const listAll = (): Promise<unknown> => Promise.all(lockers.map((each) => namesOf(each)));
     const connections = async (): Promise<string | undefined> =>

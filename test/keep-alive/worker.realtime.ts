@@ -13,7 +13,6 @@ import {closing} from '../support/clients/closing.js';
 import {blockUntilRenewed, watchRenewal} from '../support/block-until-renewed.js';
 import {block} from '../support/block.js';
 import {rejectionOf} from '../support/rejection.js';
-import {skipInSample} from '../support/sweeps.js';
 import {until} from '../support/until.js';
 import {Contender} from '../support/contender.js';
 import {newName} from '../support/names.js';
@@ -68,8 +67,7 @@ describe('a lock that a worker thread extends', () => {
     for (const key of keys) expect(await redis.pttl(key), key).to.be.above(600_000);
   });
 
-  it('is held while the event loop is blocked for longer than its TTL, on three nodes and on a Cluster', async function () {
-    skipInSample(this);
+  it('is held while the event loop is blocked for longer than its TTL, on three nodes and on a Cluster', async () => {
     const [nodes, masters] = await Promise.all([threeNodes.get(), cluster.get()]);
     const options = {ttlMs: 2000, keepAlive: 'worker'} as const;
     await using ofNodes = new Locker(nodes.connect(), options);

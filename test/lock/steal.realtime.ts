@@ -7,7 +7,6 @@ import {fileURLToPath} from 'node:url';
 
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {MemoryNodes} from '../support/memory-nodes.js';
-import {sweep} from '../support/sweeps.js';
 import {TimeJump} from '../support/time-jump.js';
 import {until} from '../support/until.js';
 import {newName} from '../support/names.js';
@@ -43,7 +42,7 @@ describe('steal', () => {
 describe('a process that was stopped while its lock was stolen', () => {
   const together = concurrentTests();
 
-  for (const kind of sweep(['lock', 'leader'] as const, (each) => each === 'lock')) {
+  for (const kind of ['lock', 'leader'] as const) {
     together(`learns it as soon as it runs again, with a ${kind}`, async () => {
       const topology = await oneNode.get();
       await using locker = new Locker(topology.connect());

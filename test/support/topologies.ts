@@ -28,7 +28,7 @@ export async function endlessKeys(): Promise<readonly string[]> {
   return keys.flat();
 }
 
-/** This runs after each test file, when a request for each key would take longer than most files. */
+/** One script is much faster than a request for each of the thousands of keys that tests leave. */
 const KEYS_WITHOUT_TTL = `
 local found = {}
 for _, key in ipairs(redis.call('KEYS', '*')) do

@@ -6,9 +6,6 @@ const {setTimeout: sleep} = timers;
 /** The pause grows with the wait, because a long wait would otherwise keep the processor busy. */
 const pauseAfter = (waitedMs: number): number => Math.min(Math.max(waitedMs / 20, 5), 40);
 
-/** A poll that takes longer than this was held up by the machine, so the rest does not count. */
-const MAX_POLL_MS = 500;
-
 /**
  * Polls until a condition is true. Rejects after `timeoutMs`, with the last error of the condition
  * as the cause. The default is below the default TTL, so that a test which waits for a release does
@@ -18,8 +15,9 @@ export async function until(
   condition: () => boolean | Promise<boolean>,
   timeoutMs = 8000,
 ): Promise<void> {
-  let waitedMs = 0;
-  let polledAt = performance.now();
+  const startedAt = performance.now();
+  let polledAt = startedAt;
+  let longestPollMs = 0;
   for (;;) {
     let cause: unknown;
     try {
@@ -28,8 +26,10 @@ export async function until(
       cause = error;
     }
     const now = performance.now();
-    waitedMs += Math.min(now - polledAt, MAX_POLL_MS);
+    longestPollMs = Math.max(longestPollMs, now - polledAt);
     polledAt = now;
+    // The longest poll does not count, because the machine may have been paused during that poll.
+    const waitedMs = now - startedAt - longestPollMs;
     if (waitedMs > timeoutMs) {
       throw new Error(`Not within ${timeoutMs} ms: ${condition.toString()}`, {cause});
     }

@@ -2,16 +2,12 @@ import {rename} from 'node:fs/promises';
 import {join} from 'node:path';
 
 import {at} from '../../support/nodes.js';
-import {sweep} from '../../support/sweeps.js';
 import {oneNode} from '../../support/topologies.js';
 import {callMain} from './call-main.js';
 import {copyBeside, type Copy} from './holdfast.js';
 
 /** The folders in `node_modules` of the client packages that the command line can use. */
-export const PACKAGES: readonly string[] = sweep(
-  ['ioredis', 'redis', 'redis5', 'iovalkey'],
-  (_, index) => index < 2,
-);
+export const PACKAGES: readonly string[] = ['ioredis', 'redis', 'redis5', 'iovalkey'];
 
 /**
  * Copies holdfast beside each client package, for the tests of the enclosing `describe`. Returns a

@@ -13,7 +13,6 @@ import {freePort} from '../../support/servers/free-port.js';
 import {startProxy} from '../../support/servers/proxy.js';
 import type {RedisServer} from '../../support/servers/redis-server.js';
 import {startRedis} from '../../support/servers/start-redis.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {cluster} from '../../support/topologies.js';
 import {until} from '../../support/until.js';
 import {closing} from '../../support/clients/closing.js';
@@ -35,7 +34,7 @@ describe('the commands of the application on the client of a locker', () => {
     await server?.stop();
   });
 
-  for (const {title, Redis: Client} of sweepOfClients(ioredisPackages)) {
+  for (const {title, Redis: Client} of ioredisPackages) {
     together(
       `run once, and keep their WATCH, while the connection is silent, with ${title}`,
       async () => {
@@ -82,7 +81,7 @@ describe('the commands of the application on the client of a locker', () => {
 
   const withTimeout: Readonly<Record<string, (url: string) => Promise<Impatient>>> = {
     ...Object.fromEntries(
-      sweepOfClients(ioredisPackages).map(({title, Redis: Client}) => [
+      ioredisPackages.map(({title, Redis: Client}) => [
         title,
         async (url: string) => {
           const client = new Client(url, {enableAutoPipelining: true});

@@ -5,7 +5,6 @@ import {createClient} from 'redis';
 
 import {startClusterGroup, startServerGroup} from '../../support/servers/group.js';
 import {newName} from '../../support/names.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {closing} from '../../support/clients/closing.js';
 import {ioredisPackages} from '../../support/clients/packages.js';
@@ -41,7 +40,7 @@ describe('a locker with `replicas` on a Cluster whose password has changed', () 
       ),
     );
 
-  for (const {title, Cluster} of sweepOfClients(ioredisPackages)) {
+  for (const {title, Cluster} of ioredisPackages) {
     for (const place of ['`redisOptions`', 'the client of each server']) {
       it(`logs in with the new password from ${place}, with ${title}`, async () => {
         const username = newName();

@@ -8,7 +8,6 @@ import {queueKeyOf} from '../../support/nodes.js';
 import {startProxy} from '../../support/servers/proxy.js';
 import {startReplicated, type ReplicatedServer} from '../../support/servers/start-replicated.js';
 import {callsOf} from '../../support/stats.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {nodeRedisPackages} from '../../support/clients/packages.js';
 
@@ -97,7 +96,7 @@ describe('a client of the package redis with `clientSideCache`', () => {
     expect([await sizeInSection(), await sizeInSection()]).to.deep.equal([0, 0]);
   });
 
-  for (const installed of sweepOfClients(nodeRedisPackages)) {
+  for (const installed of nodeRedisPackages) {
     it(`does not store a late reply in the cache that it has lost, with ${installed.title}`, async () => {
       const [name, balance] = [newName(), newName()];
       await using proxy = await startProxy(servers.master);

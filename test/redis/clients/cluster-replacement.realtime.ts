@@ -6,14 +6,13 @@ import {at} from '../../support/nodes.js';
 import {rejectionOf} from '../../support/rejection.js';
 import {startCluster} from '../../support/servers/start-cluster.js';
 import {slotOf} from '../../support/slot-of.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {connecting} from '../../support/clients/clients.js';
 import {closing} from '../../support/clients/closing.js';
 import {placeOf} from '../../support/clients/place.js';
 import {ProxiedCluster, TAGS} from '../../support/clients/proxied-cluster.js';
 
-const clients = sweepOfClients(connecting);
+const clients = connecting;
 
 /** Keys of the first of three masters, in different hash slots. */
 const keys = Array.from({length: 100}, (_, index) => `key:${index}`).filter(

@@ -9,7 +9,6 @@ import {at, keyOf} from '../../support/nodes.js';
 import {startProxy, type Proxy} from '../../support/servers/proxy.js';
 import {startCluster} from '../../support/servers/start-cluster.js';
 import {haveReplicated} from '../../support/servers/start-replicated.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {closing} from '../../support/clients/closing.js';
 import {
@@ -75,7 +74,7 @@ describe('the only master of a Cluster, after it has closed the connections of a
     return {...connected, dropMaster};
   }
 
-  for (const each of sweepOfClients(ioredisPackages)) {
+  for (const each of ioredisPackages) {
     it(`serves a call that asks once, with ${each.title}`, async () => {
       await using connected = await connect(each);
       await using locker = new Locker(connected.client, {ttlMs: 60_000});
@@ -112,7 +111,7 @@ describe('a Cluster with several shards, whose masters the client has dropped,',
 });
 
 describe('a master of a Cluster that is replaced', () => {
-  for (const {title, createCluster} of sweepOfClients(nodeRedisPackages)) {
+  for (const {title, createCluster} of nodeRedisPackages) {
     it(`gets no new connection, and is recognised when it is back, with ${title}`, async () => {
       await using group = await startClusterGroup(1);
       const {master, place} = group;

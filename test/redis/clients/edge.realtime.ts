@@ -6,7 +6,6 @@ import {promisify} from 'node:util';
 import {PACKAGE} from '../../support/built-package.js';
 import {concurrentTests} from '../../support/concurrent-tests.js';
 import {startRedis} from '../../support/servers/start-redis.js';
-import {sweep} from '../../support/sweeps.js';
 import {startRestServer, TOKEN} from '../../support/clients/rest-server.js';
 
 const run = promisify(execFile);
@@ -14,7 +13,7 @@ const run = promisify(execFile);
 describe('the package in an edge function', () => {
   const together = concurrentTests();
 
-  for (const functions of sweep(['missing', 'throwing'], (each) => each === 'throwing')) {
+  for (const functions of ['missing', 'throwing']) {
     together(`works over HTTP where the functions of Node.js are ${functions}`, async () => {
       await using server = await startRedis();
       const {url, stop} = await startRestServer(server);

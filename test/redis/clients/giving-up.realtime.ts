@@ -9,7 +9,6 @@ import {freePort} from '../../support/servers/free-port.js';
 import {startProxy} from '../../support/servers/proxy.js';
 import type {RedisServer} from '../../support/servers/redis-server.js';
 import {startRedis} from '../../support/servers/start-redis.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {closing} from '../../support/clients/closing.js';
 import {ioredisPackages, nodeRedisPackages} from '../../support/clients/packages.js';
@@ -24,7 +23,7 @@ interface Reconnecting extends Disposable {
 }
 
 const clients: readonly (readonly [string, Open])[] = [
-  ...sweepOfClients(ioredisPackages).map(({title, Redis: Client}): [string, Open] => [
+  ...ioredisPackages.map(({title, Redis: Client}): [string, Open] => [
     title,
     async (url, pauseMs) => {
       const client = new Client(url, {retryStrategy: (times) => (times > 2 ? null : pauseMs)});
@@ -37,7 +36,7 @@ const clients: readonly (readonly [string, Open])[] = [
       };
     },
   ]),
-  ...sweepOfClients(nodeRedisPackages).map(({title, createClient}): [string, Open] => [
+  ...nodeRedisPackages.map(({title, createClient}): [string, Open] => [
     title,
     async (url, pauseMs) => {
       const reconnectStrategy = (times: number): number | false => (times > 2 ? false : pauseMs);

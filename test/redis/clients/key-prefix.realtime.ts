@@ -13,7 +13,6 @@ import {at} from '../../support/nodes.js';
 import {startProxy} from '../../support/servers/proxy.js';
 import {startRedis} from '../../support/servers/start-redis.js';
 import {startReplicated, type ReplicatedServer} from '../../support/servers/start-replicated.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {nextWarning} from '../../support/warning.js';
 import type {Opened} from '../../support/clients/clients.js';
@@ -26,7 +25,7 @@ type Open = (address: Address, keyPrefix: string) => Promise<Opened>;
 const prefixing = nodeRedisPackages.filter((each) => isAtLeast(each, '6.1'));
 
 const clusterClients = new Map<string, Open>();
-for (const {title, Cluster: AnyCluster} of sweepOfClients(ioredisPackages)) {
+for (const {title, Cluster: AnyCluster} of ioredisPackages) {
   clusterClients.set(title, async (address, keyPrefix) => {
     const client = new AnyCluster([address], {keyPrefix, redisOptions: {keyPrefix}});
     return {client, close: () => client.disconnect()};
@@ -175,7 +174,7 @@ describe('the `keyPrefix` of an ioredis client of one server', () => {
     return await direct.keys(`*:${name}`);
   }
 
-  for (const {title, Redis: Client} of sweepOfClients(ioredisPackages)) {
+  for (const {title, Redis: Client} of ioredisPackages) {
     together(`applies on the connection that replaces a dead one, with ${title}`, async () => {
       await using proxy = await startProxy(servers.master);
       const client = new Client(proxy.url, {keyPrefix: 'shop:'}).on('error', () => {});

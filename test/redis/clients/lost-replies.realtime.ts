@@ -4,7 +4,6 @@ import {Locker, QuorumError} from 'holdfast';
 
 import {newName} from '../../support/names.js';
 import {startProxy, type Proxy} from '../../support/servers/proxy.js';
-import {sweep, sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {libraries, type Library, type Opened} from '../../support/clients/clients.js';
 import {places} from '../../support/clients/place.js';
@@ -13,7 +12,7 @@ import {startRestServer, TOKEN} from '../../support/clients/rest-server.js';
 
 type Lose = <T>(calls: () => Promise<T>, areExecuted: () => Promise<boolean>) => Promise<T>;
 
-for (const {topology, start} of sweep(places, (place) => place.topology === 'server')) {
+for (const {topology, start} of places) {
   describe(`when the connection to a ${topology} breaks before a reply arrives, and the client may send the command again`, () => {
     let servers: ProxiedPlace;
     let direct: Opened;
@@ -33,9 +32,7 @@ for (const {topology, start} of sweep(places, (place) => place.topology === 'ser
       await servers?.stop();
     });
 
-    for (const library of sweepOfClients(libraries).filter(({topologies}) =>
-      topologies.includes(topology),
-    )) {
+    for (const library of libraries.filter(({topologies}) => topologies.includes(topology))) {
       it(`nothing is lost, and nothing happens twice, with ${library.name}`, async () => {
         const {client, close, proxies} = await openThroughProxies(library, servers);
         await using locker = new Locker(client);

@@ -6,7 +6,6 @@ import {EventEmitter, once} from 'node:events';
 
 import {newName} from '../../support/names.js';
 import {at, keyOf} from '../../support/nodes.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {oneNode} from '../../support/topologies.js';
 import {startCluster, type RedisCluster} from '../../support/servers/start-cluster.js';
 import {rejectionOf} from '../../support/rejection.js';
@@ -29,9 +28,7 @@ describe('locks whose slot a Cluster is moving to another server', () => {
     await cluster?.stop();
   });
 
-  for (const library of sweepOfClients(libraries).filter(({topologies}) =>
-    topologies.includes('Cluster'),
-  )) {
+  for (const library of libraries.filter(({topologies}) => topologies.includes('Cluster'))) {
     it(`can be released, acquired and extended, with ${library.name}`, async () => {
       const {nodes} = cluster;
       const place = {topology: 'Cluster', masters: nodes, stop: async () => {}} as const;

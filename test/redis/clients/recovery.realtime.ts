@@ -10,14 +10,13 @@ import {startProxy} from '../../support/servers/proxy.js';
 import type {RedisServer} from '../../support/servers/redis-server.js';
 import {startRedis} from '../../support/servers/start-redis.js';
 import {startRedisNodes} from '../../support/servers/start-redis-nodes.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {libraries, type Opened} from '../../support/clients/clients.js';
 import {places, type Place} from '../../support/clients/place.js';
 import {ProxiedPlace} from '../../support/clients/proxied-place.js';
 
 // Over HTTP there is no connection that could be the wrong one.
-const connected = sweepOfClients(libraries).filter(({name}) => name !== '@upstash/redis');
+const connected = libraries.filter(({name}) => name !== '@upstash/redis');
 
 for (const {topology, start} of places) {
   describe(`a client of a ${topology} whose connections have gone silent`, () => {

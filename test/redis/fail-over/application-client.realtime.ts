@@ -9,7 +9,6 @@ import {rejectionOf} from '../../support/rejection.js';
 import {startProxy} from '../../support/servers/proxy.js';
 import {startRedis} from '../../support/servers/start-redis.js';
 import {haveReplicated} from '../../support/servers/start-replicated.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {Warnings} from '../../support/warning.js';
 import {startAnnouncer} from './support/announcer.js';
@@ -55,7 +54,7 @@ describe('an ioredis client whose old master stays alive after a fail-over', () 
     await until(() => client.stream.remotePort === next.port);
   });
 
-  for (const {title, Redis: Client} of sweepOfClients(ioredisPackages)) {
+  for (const {title, Redis: Client} of ioredisPackages) {
     together(
       `sends no command to the old master when it returns there, with ${title}`,
       async () => {
@@ -305,7 +304,7 @@ describe('an ioredis client whose old master stays alive after a fail-over', () 
 describe('an ioredis client that is logging in to a master that hangs', () => {
   const together = concurrentTests();
 
-  for (const {title, Redis: Client} of sweepOfClients(ioredisPackages)) {
+  for (const {title, Redis: Client} of ioredisPackages) {
     together(
       `moves at the promotion, and fulfils a pending \`connect\`, with ${title}`,
       async () => {

@@ -4,7 +4,6 @@ import {Locker} from 'holdfast';
 
 import {nodeRedisPackages} from '../../support/clients/packages.js';
 import {block} from '../../support/block.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {startScene} from './support/nat-scene.js';
 
 /** Makes each turn of the event loop take 150 ms, for so many turns or until it is disposed of. */
@@ -19,7 +18,7 @@ function stayBusy(turns = Infinity): Disposable {
 }
 
 describe('the first lock of a busy process with a Sentinel client of the package redis', () => {
-  for (const redis of sweepOfClients(nodeRedisPackages)) {
+  for (const redis of nodeRedisPackages) {
     it(`does not come from the old master of a missed fail-over, with ${redis.title}`, async () => {
       await using scene = await startScene(redis);
       await scene.switchMaster();

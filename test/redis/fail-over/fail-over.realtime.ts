@@ -1,13 +1,12 @@
 import {expect} from 'chai';
 
-import {sweep} from '../../support/sweeps.js';
 import {expectAllButLast} from './support/counter.js';
 import {FAULTS, type FaultName} from './support/faults.js';
 import {runFailOvers, withTwoHolders} from './support/run-fail-overs.js';
 
 describe('a locker with `replicas: 1`', () => {
   it('never has a lock that another process gets after a fail-over, and loses the write of one section at most, however the master fails', async () => {
-    const tasks = sweep(Object.keys(FAULTS) as FaultName[], (_, index) => index % 2 === 1).map(
+    const tasks = (Object.keys(FAULTS) as FaultName[]).map(
       (fault) => ({fault, topology: 'server', count: 2, options: {replicas: 1}}) as const,
     );
 

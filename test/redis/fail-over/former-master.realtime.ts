@@ -12,7 +12,6 @@ import {startCluster} from '../../support/servers/start-cluster.js';
 import {startRedis} from '../../support/servers/start-redis.js';
 import {haveReplicated} from '../../support/servers/start-replicated.js';
 import {slotOf} from '../../support/slot-of.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {connecting} from '../../support/clients/clients.js';
 import {closing} from '../../support/clients/closing.js';
@@ -23,7 +22,7 @@ import {ProxiedCluster, TAGS} from '../../support/clients/proxied-cluster.js';
 describe('a former master of a Cluster', () => {
   const together = concurrentTests({atATime: 3});
 
-  for (const {title, createCluster} of sweepOfClients(nodeRedisPackages)) {
+  for (const {title, createCluster} of nodeRedisPackages) {
     together(`is left by a locker whose client has \`useReplicas\`, with ${title}`, async () => {
       await using group = await startClusterGroup(1);
       const {master, place} = group;
@@ -86,7 +85,7 @@ describe('a former master of a Cluster', () => {
     });
   }
 
-  for (const library of sweepOfClients(connecting)) {
+  for (const library of connecting) {
     together(`is left by a stand-in after its removal, with ${library.name}`, async () => {
       await using group = await startClusterGroup(1);
       const {client, close} = await library.open(group.place);
@@ -106,7 +105,7 @@ describe('a former master of a Cluster', () => {
 });
 
 describe('a hash slot that has had no master for a while', () => {
-  for (const library of sweepOfClients(connecting).filter(({name}) => name.startsWith('redis'))) {
+  for (const library of connecting.filter(({name}) => name.startsWith('redis'))) {
     it(`is found at its new master by a stand-in, with ${library.name}`, async () => {
       await using cluster = await startCluster(['--cluster-require-full-coverage', 'no']);
       const admins = cluster.nodes.map(({url}) => new Redis(url));

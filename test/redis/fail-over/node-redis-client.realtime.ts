@@ -7,7 +7,6 @@ import {setTimeout as pass} from 'node:timers/promises';
 
 import {nodeRedisPackages} from '../../support/clients/packages.js';
 import {concurrentTests} from '../../support/concurrent-tests.js';
-import {sweep, sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {listeningLocker, startScene, untilBlocked} from './support/nat-scene.js';
 
@@ -16,7 +15,7 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
   // at once would block the event loop for seconds.
   const together = concurrentTests({atATime: 3});
 
-  for (const redis of sweepOfClients(nodeRedisPackages)) {
+  for (const redis of nodeRedisPackages) {
     together(`gets no lock of an old master after a long login, with ${redis.title}`, async () => {
       await using scene = await startScene(redis);
       const {client, old, onOld} = scene;
@@ -68,7 +67,7 @@ describe('a Sentinel client of the package redis behind a NAT', () => {
       'a replica that never answers `INFO`': {flags: 'slave'},
       'a former master that has long been down': {runid: 'known', 'role-reported': 'master'},
     });
-    for (const [what, facts] of sweep(silentServers, (_, index) => index === 2)) {
+    for (const [what, facts] of silentServers) {
       together(`is not held up by ${what}, with ${redis.title}`, async () => {
         await using scene = await startScene(redis);
         scene.listSilentServer(facts);

@@ -9,7 +9,6 @@ import {concurrentTests} from '../../support/concurrent-tests.js';
 import {newName} from '../../support/names.js';
 import {at} from '../../support/nodes.js';
 import {startSentinel} from '../../support/servers/start-sentinel.js';
-import {sweepOfClients} from '../../support/sweeps.js';
 import {expectUnharmed, failOverUnderLoad} from './support/clients-under-load.js';
 import {expectLocksSurvive} from './support/held-locks.js';
 import {PlannedGroup} from './support/planned-group.js';
@@ -82,6 +81,6 @@ describe('a planned fail-over', () => {
   // and twice as long on a busy one. A third of the TTL may be gone when the fail-over begins.
   // planned.slow.ts has the shortest TTL that the manual allows.
   together('takes no lock with `replicas: 1` from its holder, whichever client that uses', () =>
-    expectLocksSurvive(sweepOfClients(connecting), 8000),
+    expectLocksSurvive(connecting, 8000),
   );
 });

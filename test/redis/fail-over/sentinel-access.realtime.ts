@@ -12,7 +12,6 @@ import {at} from '../../support/nodes.js';
 import type {RedisServer} from '../../support/servers/redis-server.js';
 import {startRedis} from '../../support/servers/start-redis.js';
 import {startSentinel, type SentinelGroup} from '../../support/servers/start-sentinel.js';
-import {sweep, sweepOfClients} from '../../support/sweeps.js';
 import {until} from '../../support/until.js';
 import {closing} from '../../support/clients/closing.js';
 import {
@@ -35,10 +34,7 @@ const CLIENT_PERMISSIONS = [
 ];
 
 /** The packages that let holdfast read how they reach their sentinels. */
-const packages = sweepOfClients([
-  ...ioredisPackages,
-  ...nodeRedisPackages.filter((each) => isAtLeast(each, '6')),
-]);
+const packages = [...ioredisPackages, ...nodeRedisPackages.filter((each) => isAtLeast(each, '6'))];
 
 /** A process with a locker on a Sentinel group. */
 class Application implements Disposable {
@@ -221,7 +217,7 @@ describe('a Sentinel client whose master has a password and whose sentinels have
       nodeClientOptions: {password: PASSWORD},
     }).on('error', () => {});
 
-  for (const each of sweepOfClients(nodeRedisPackages)) {
+  for (const each of nodeRedisPackages) {
     it(`is told of planned fail-overs, with ${each.title}`, async () => {
       const client = await create(each).connect();
       await using locker = new Locker(client, {replicas: 1});
@@ -234,8 +230,8 @@ describe('a Sentinel client whose master has a password and whose sentinels have
     });
   }
 
-  for (const each of sweepOfClients(nodeRedisPackages)) {
-    for (const replicas of sweep([0, 1], (count) => count === 1)) {
+  for (const each of nodeRedisPackages) {
+    for (const replicas of [0, 1]) {
       together(
         `locks while \`use\` has its only connection, with \`replicas: ${replicas}\` and ${each.title}`,
         async () => {
@@ -257,7 +253,7 @@ describe('a Sentinel client whose master has a password and whose sentinels have
 });
 
 describe('a Sentinel client whose sentinels permit nothing without the login of the master', () => {
-  for (const {title, createSentinel} of sweepOfClients(nodeRedisPackages)) {
+  for (const {title, createSentinel} of nodeRedisPackages) {
     it(`is told of planned fail-overs, although it may not send PING, with ${title}`, async () => {
       await using group = await startSentinel(SENTINEL_NAME, SILENCE_MS);
       const {name, master, sentinels} = group;

@@ -1,5 +1,4 @@
 // A sample of sentinel-table.slow.ts.
-import {sweep} from '../../support/sweeps.js';
 import {checkScene} from './support/sentinel-table.js';
 
 describe('a client in any state gets no second lock, and keeps its writes,', () => {
@@ -7,7 +6,7 @@ describe('a client in any state gets no second lock, and keeps its writes,', () 
     checkScene({
       kind: 'a planned fail-over',
       addressing: 'host names',
-      libraries: sweep(['ioredis 6', 'redis 6'], (_, index) => index === 0),
+      libraries: ['ioredis 6', 'redis 6'],
       isHurried: true,
     }));
 });
