@@ -60,7 +60,10 @@ describe('tryAcquire', () => {
 
   it('stops waiting for a silent Redis when its signal aborts, and releases what is granted later', async () => {
     const name = newName();
-    await using patient = new Locker(nodes.connectThroughProxies());
+    const clients = nodes.connectThroughProxies();
+    // A node whose client is still connecting would rightly never get the aborted request.
+    await Promise.all(clients.map((client) => client.ping()));
+    await using patient = new Locker(clients, tolerant);
     await (await patient.acquire(name)).release();
     const stop = new AbortController();
     for (const proxy of nodes.proxies) proxy.hold();

@@ -62,8 +62,12 @@ for (const layout of layouts) {
 
         await (await one.acquire(name, options)).detach(1000);
 
-        const {nodes} = await other.inspect(name);
-        expect(Math.min(...nodes.map(({remainingMs}) => remainingMs))).to.be.above(55_000);
+        const {remainingMs} = await other.inspect(name);
+        expect(remainingMs).to.be.above(55_000);
+        // `detach` returns when a majority has replied, so one node can get the lock later.
+        await until(async () =>
+          (await other.inspect(name)).nodes.every((node) => node.remainingMs > 55_000),
+        );
       }
     });
 
@@ -86,6 +90,11 @@ for (const layout of layouts) {
       const closing = new Locker(topology.connect());
       await closing.using(newName(), () => {});
       const detached = await (await one.acquire(newName())).detach(60_000);
+      // If one node lagged and another were still connecting, the close would cause a `QuorumError`.
+      const [name = ''] = detached.resources;
+      await until(async () =>
+        (await closing.inspect(name)).nodes.every(({token}) => token === detached.token),
+      );
       const adopting = rejectionOf(closing.adopt(detached));
 
       await closing.close();

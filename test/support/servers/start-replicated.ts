@@ -39,11 +39,14 @@ export async function startReplicated(count = 1): Promise<ReplicatedServer> {
 /** Resolves when so many replicas have what the server has written. */
 export async function haveReplicated({url}: RedisServer, count: number): Promise<void> {
   const redis = new Redis(url);
+  const isWriteConfirmed = async (): Promise<boolean> => {
+    await redis.set('replicated', 'yes', 'PX', 1);
+    return Number(await redis.call('WAIT', count, 100)) >= count;
+  };
   try {
-    await until(async () => {
-      await redis.set('replicated', 'yes', 'PX', 1);
-      return Number(await redis.call('WAIT', count, 100)) >= count;
-    });
+    // A write from before the first synchronisation counts as confirmed at once, although the
+    // master can hold later writes back for another second.
+    await until(async () => (await isWriteConfirmed()) && isWriteConfirmed());
   } finally {
     redis.disconnect();
   }
