@@ -1,6 +1,6 @@
 import {expect} from 'chai';
 import {Locker, LockerClosedError, QuorumError} from 'holdfast';
-import {setTimeout as pass} from 'node:timers/promises';
+import {setImmediate as nextCallback} from 'node:timers/promises';
 
 import {listenersOf} from '../support/listeners.js';
 import {rejectionOf} from '../support/rejection.js';
@@ -68,8 +68,9 @@ describe('tryAcquire', () => {
     const stop = new AbortController();
     for (const proxy of nodes.proxies) proxy.hold();
     const attempt = patient.tryAcquire(name, {signal: stop.signal});
-    // Requests are sent at the end of a turn.
-    await pass(0);
+    // While the slowest node still owes a reply, a request waits for `setImmediate`.
+    await nextCallback();
+    await nextCallback();
 
     stop.abort();
 

@@ -33,9 +33,13 @@ describe('the events of a locker', () => {
     topology = await oneNode.get();
   });
 
-  beforeEach(() => {
-    locker = new Locker(topology.connect());
+  beforeEach(async () => {
+    locker = new Locker(topology.connect(), {ttlMs: 600_000});
     other = new Locker(topology.connect());
+    // A new subscription renews all locks, which would add an event to a test on a slow machine.
+    const renewed = new Promise((resolve) => locker.on('extended', resolve));
+    await locker.acquire(newName('keeps the subscription'));
+    await renewed;
     events = [];
     for (const name of NAMES) {
       locker.on(name, (event) => events.push([name, event as AnyEvent]));

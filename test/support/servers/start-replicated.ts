@@ -45,8 +45,9 @@ export async function haveReplicated({url}: RedisServer, count: number): Promise
   };
   try {
     // A write from before the first synchronisation counts as confirmed at once, although the
-    // master can hold later writes back for another second.
-    await until(async () => (await isWriteConfirmed()) && isWriteConfirmed());
+    // master can hold later writes back for another second. A former master in a Cluster of
+    // Redis 6.2 stays paused for ten seconds.
+    await until(async () => (await isWriteConfirmed()) && isWriteConfirmed(), 30_000);
   } finally {
     redis.disconnect();
   }
