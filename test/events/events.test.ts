@@ -33,17 +33,17 @@ describe('the events of a locker', () => {
     topology = await oneNode.get();
   });
 
-  beforeEach(async () => {
-    locker = new Locker(topology.connect(), {ttlMs: 600_000});
+  function record(source: Locker): void {
+    for (const name of NAMES) source.on(name, (event) => events.push([name, event as AnyEvent]));
+  }
+
+  beforeEach(() => {
+    const redis = topology.connect()[0] ?? expect.fail();
+    // This client cannot subscribe. A new subscription renews all locks, at a moment of its own.
+    locker = new Locker({send: (command, args) => redis.call(command, args)}, {ttlMs: 600_000});
     other = new Locker(topology.connect());
-    // A new subscription renews all locks, which would add an event to a test on a slow machine.
-    const renewed = new Promise((resolve) => locker.on('extended', resolve));
-    await locker.acquire(newName('keeps the subscription'));
-    await renewed;
     events = [];
-    for (const name of NAMES) {
-      locker.on(name, (event) => events.push([name, event as AnyEvent]));
-    }
+    record(locker);
   });
 
   afterEach(() => Promise.all([locker.close(), other.close()]));
@@ -114,6 +114,9 @@ describe('the events of a locker', () => {
   });
 
   it('come in the async flow of the call that they are about', async () => {
+    // A notification arrives in no caller's flow, so this locker must be able to subscribe.
+    await locker.close();
+    locker = new Locker(topology.connect());
     const request = new AsyncLocalStorage<number>();
     const prefix = newName();
     const flows: Record<string, (readonly [own: number | undefined, call: number])[]> = {};
@@ -148,12 +151,13 @@ describe('the events of a locker', () => {
 
   it('tell why a lock was lost, once', async () => {
     const resource = newName();
-    const lock = await locker.acquire(resource);
-    await other.forceRelease(resource);
+    record(other);
+    const lock = await other.acquire(resource);
+    await locker.forceRelease(resource);
     await until(() => lock.signal.aborted);
     await lock.release();
 
-    expect(namesOf()).to.deep.equal(['acquired', 'lost']);
+    expect(namesOf().filter((name) => name !== 'extended')).to.deep.equal(['acquired', 'lost']);
     expect(last().error).to.equal(lock.signal.reason);
   });
 
