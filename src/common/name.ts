@@ -10,6 +10,9 @@ import {warnOnce} from './runtime.js';
  */
 const MAX_NAME_BYTES = 1024 * 1024;
 
+/** With longer names, a request takes so long that it is sent again and again, and fills the heap. */
+const MAX_LIST_BYTES = 8 * MAX_NAME_BYTES;
+
 /** UTF-8 needs at most this many bytes for each unit that `String.length` counts. */
 const MAX_BYTES_PER_UNIT = 3;
 
@@ -39,6 +42,15 @@ export function checkPrefix(argument: string, prefix: unknown): asserts prefix i
   // Any text is a valid name, so these characters cannot be refused or removed.
   if (prefix.endsWith('\r') || prefix.endsWith('\n')) warnOfInvisible('ends with a line break');
   if (prefix.startsWith(BYTE_ORDER_MARK)) warnOfInvisible('begins with a byte order mark');
+}
+
+/** Whether valid names are too long to be locked together. */
+export function areTooLongTogether(names: readonly string[]): boolean {
+  const length = names.reduce((sum, name) => sum + name.length, 0);
+  if (length * MAX_BYTES_PER_UNIT <= MAX_LIST_BYTES) return false;
+  return (
+    length > MAX_LIST_BYTES || new TextEncoder().encode(names.join('')).length > MAX_LIST_BYTES
+  );
 }
 
 function checkLength(argument: string, name: string): void {
