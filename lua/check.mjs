@@ -6,7 +6,7 @@ import {pathToFileURL} from 'node:url';
 import {allLuaFiles, luaFiles, read, textOf} from './texts.mjs';
 
 const GLOBALS_OF_SERVERS =
-  'KEYS ARGV redis cmsgpack string table math tonumber tostring type ipairs pairs pcall unpack';
+  'KEYS ARGV redis cmsgpack string table math tonumber tostring type ipairs pairs pcall error unpack';
 const GLOBALS = new Set(GLOBALS_OF_SERVERS.split(' '));
 
 /** All other commands take a key as their first argument. */

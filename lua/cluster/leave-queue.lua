@@ -4,6 +4,10 @@
 -- KEYS[1]  the wait queue
 -- ARGV[1]  the waiter's token
 -- Returns  {1}; or {0} if the waiter was not in the queue
+--
+-- @include foreign-key is-error
 local queue, token = KEYS[1], ARGV[1]
 
-return {redis.call('HDEL', queue, token)}
+local removed = redis.pcall('HDEL', queue, token)
+if isWrongType(removed) then return {0} end
+return isError(removed) and removed or {removed}

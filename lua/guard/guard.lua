@@ -29,7 +29,7 @@ local function work(KEYS, ARGV)
   -- @work
 end
 -- Everything else is defined below `work`, so that the user's script cannot see it.
--- @include is-error prolong server-ms protocol/replies
+-- @include is-error prolong server-ms protocol/token protocol/replies
 local token, lockCount, callNumber = ARGV[1], tonumber(ARGV[2]), tonumber(ARGV[3])
 local isSentAgain, lifeMs = ARGV[4] == '1', tonumber(ARGV[5]) - serverMs()
 local calls = KEYS[lockCount + 1]
@@ -57,9 +57,10 @@ local function outcomeIsUnknown()
   return redis.error_reply('REPEATED this was sent before, and the reply to that was lost')
 end
 
+local record = redis.pcall('HGET', calls, field)
+
 -- Returns the reply to a call that may have run before, or nil if the call is new.
 local function repeatedReply()
-  local record = redis.pcall('HGET', calls, field)
   if type(record) ~= 'string' or string.sub(record, 1, #tokenPrefix) ~= tokenPrefix then
     return nil
   end
@@ -71,8 +72,17 @@ local function repeatedReply()
   return outcomeIsUnknown()
 end
 
--- Returns false if the server is out of memory, or if the user may not write the key.
+-- Whether the hash of recorded calls belongs to an application.
+local function isForeignHash()
+  if type(record) == 'string' then return not beginsWithToken(record) end
+  local count = redis.pcall('HLEN', calls)
+  if isError(count) or count == 0 then return false end
+  return count > RECORDED_CALLS or not beginsWithToken(redis.call('HGETALL', calls)[2])
+end
+
+-- Returns false if the server is out of memory, or if the key is foreign or forbidden to the user.
 local function recordCall()
+  if isForeignHash() then return false end
   if isError(redis.pcall('HSET', calls, field, recordPrefix)) then return false end
   prolong(calls, lifeMs + MARGIN_MS)
   return true

@@ -27,12 +27,14 @@ local function describeQueue()
   return description
 end
 
-local owner, announcement = redis.call('GET', lock), redis.call('GET', valueKey)
+local owner = redis.call('GET', lock)
+-- Unlike GET, MGET does not fail for a foreign key of another type.
+local fence, announcement = unpack(redis.call('MGET', counter, valueKey))
 -- A missing item has to be false, because nil would end the list.
 local reply = {
   owner and printable(owner),
   redis.call('PTTL', lock),
-  redis.call('GET', counter),
+  fence,
   describeQueue(),
   owner and announcement and valueIn(announcement, owner),
 }

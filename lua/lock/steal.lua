@@ -28,7 +28,7 @@ local function steal(lock, counter, readers, token, holders)
 
   local victims = holdersOf(readers, owner)
   redis.call('SET', lock, token, 'PX', ttlMs)
-  redis.call('DEL', readers)
+  if owner == SHARED then redis.call('DEL', readers) end
   for _, victim in ipairs(victims) do notifyStolen(victim) end
   return thiefFence
 end

@@ -2,14 +2,15 @@
 -- and does not store its own result.
 --
 -- KEYS[1]  the result
--- ARGV[1]  the marker: a unique string that does not begin with a digit
+-- ARGV[1]  the marker: "forgotten", a space and a unique string
 -- ARGV[2]  ttlMs: TTL of the marker
 -- Returns  an empty list
 --
--- @include protocol/token protocol/result
+-- @include is-error protocol/result
 local resultKey = KEYS[1]
 local marker, ttlMs = ARGV[1], ARGV[2]
 
-if isLockValue(redis.call('GET', resultKey)) then return resultKeyIsLock() end
+local stored = readResult(resultKey)
+if isError(stored) then return stored end
 redis.call('SET', resultKey, marker, 'PX', ttlMs)
 return {}

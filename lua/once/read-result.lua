@@ -5,10 +5,11 @@
 -- Returns  {result, ttlMs, the time of the server in milliseconds}. If there is no result, the
 --          first two are nil and -2
 --
--- @include server-ms protocol/result
+-- @include is-error server-ms protocol/result
 local resultKey = KEYS[1]
 local isHeadEnough = ARGV[1] == '1'
 
-local result = redis.call('GET', resultKey)
+local result = readResult(resultKey)
+if isError(result) then return result end
 if result and isHeadEnough then result = headOfResult(result) end
 return {result, redis.call('PTTL', resultKey), serverMs()}

@@ -13,7 +13,8 @@
 -- ARGV[6]  the name of the lock, for the notification
 -- Returns  an empty list if the result was stored; otherwise a list with what is stored instead
 --
--- @include server-ms protocol/token protocol/notification protocol/result protocol/queue-index
+-- @include is-error server-ms protocol/token protocol/notification
+-- @include protocol/entry protocol/result protocol/queue-index
 local resultKey, queue = KEYS[1], KEYS[2]
 local fence, content, storedBefore = ARGV[1], ARGV[2], ARGV[3]
 local expiryWithWaiters, expiryWithoutWaiters, resource = ARGV[4], ARGV[5], ARGV[6]
@@ -27,18 +28,19 @@ end
 
 -- Returns the ids of the processes in the wait queue, each only once.
 local function waitingProcesses()
-  local fields, processes, isListed = redis.call('HGETALL', queue), {}, {}
+  -- The error for a key of another type is a table without items.
+  local fields, processes, isListed = redis.pcall('HGETALL', queue), {}, {}
   for i = 1, #fields, 2 do
     local process = processOf(fields[i])
-    if not isIndexField(fields[i]) and not isListed[process] then
+    if isEntry(fields[i + 1]) and not isIndexField(fields[i]) and not isListed[process] then
       processes[#processes + 1], isListed[process] = process, true
     end
   end
   return processes
 end
 
-local stored = redis.call('GET', resultKey)
-if isLockValue(stored) then return resultKeyIsLock() end
+local stored = readResult(resultKey)
+if isError(stored) then return stored end
 if isNewer(stored) then return {stored} end
 
 local processes = queue and waitingProcesses() or {}

@@ -86,9 +86,9 @@ local key, now, request = KEYS[1], serverMs(), parseRequest()
 local requestField = 'request:' .. request.process
 local firstField, joinedField = 'first:' .. request.process, 'joined:' .. request.process
 
-local lastText, firstText, joinedText, tailText, rearrangeAt, epoch, pauses =
-  unpack(redis.call('HMGET', key, requestField, firstField, joinedField,
-    'tail:' .. request.window, 'rearrangeAt:' .. request.window, 'epoch', 'pauses'))
+local epoch, lastText, firstText, joinedText, tailText, rearrangeAt, pauses =
+  readEpochAnd(key, requestField, firstField, joinedField,
+    'tail:' .. request.window, 'rearrangeAt:' .. request.window, 'pauses')
 local lastNumber, lastAt, lastCounted, lastReply =
   string.match(lastText or '0 0', '^(%d+) (%d+)([^;]*);?(.*)$')
 lastNumber, epoch, pauses = tonumber(lastNumber), tonumber(epoch or now), tonumber(pauses or 0)

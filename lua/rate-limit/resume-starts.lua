@@ -26,7 +26,7 @@ end
 -- A second execution would undo the calls and pauses since the first one, also if the hash did not
 -- exist then.
 if not takeReceipt(KEYS[2], RECEIPT_TTL_MS) then return {} end
-if redis.call('EXISTS', key) == 0 then return {} end
+if not readEpochAnd(key) then return {} end
 storeGuessedWindow(key)
 
 local windows = {}

@@ -6,7 +6,7 @@
 -- ARGV[1]     counterTtlMs: TTL of the counters
 -- ARGV[2..n]  for each lock: its token, what this node has replied (not used), and the agreed
 --             fencing token
--- Returns     for each lock: DONE; or NOT_OWNED, with nothing changed
+-- Returns     for each lock: DONE; NOT_OWNED, with nothing changed; or an error
 --
 -- @include protocol/token protocol/replies fence/raise-counter
 local counterTtlMs = ARGV[1]
@@ -14,8 +14,7 @@ local counterTtlMs = ARGV[1]
 local function raiseShared(lock, counter, readers, token, fence)
   local isReader = redis.call('ZSCORE', readers, token) and redis.call('GET', lock) == SHARED
   if not isReader then return NOT_OWNED end
-  raiseCounter(counter, fence, counterTtlMs)
-  return DONE
+  return raiseCounter(counter, fence, counterTtlMs) and DONE or notACounter(counter)
 end
 
 local replies = {}

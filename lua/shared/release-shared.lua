@@ -6,12 +6,13 @@
 -- Returns     for each lock: NOBODY_WAITS, GRANTED or NOTIFIED if the token was a reader; otherwise
 --             NOT_OWNED or STOLEN; or an error
 --
--- @include server-ms protocol/token protocol/replies readers/members
+-- @include foreign-key is-error server-ms protocol/token protocol/replies readers/members
 local function releaseShared(lock, readers, queue, token)
   local owner, members = redis.call('GET', lock), membersOf(token)
   redis.pcall('HDEL', queue, token)
   if owner ~= SHARED then
-    redis.call('ZREM', readers, unpack(members))
+    local removed = redis.pcall('ZREM', readers, unpack(members))
+    if isError(removed) and not isWrongType(removed) then return removed end
     return notOwnedReply(owner)
   end
 

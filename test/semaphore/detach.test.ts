@@ -1,12 +1,14 @@
 import {expect} from 'chai';
-import {LockLostError, type DetachedLock, type Locker, type Semaphore} from 'holdfast';
+import {LockLostError, type DetachedLock, Locker, type Semaphore} from 'holdfast';
 
 import {lockersOn} from '../support/lockers.js';
 import {MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
+import {at} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
 import {cluster, oneNode} from '../support/topologies.js';
 import {until} from '../support/until.js';
+import {callsOf} from '../support/stats.js';
 
 for (const layout of [oneNode, cluster]) {
   describe(`a permit that is handed on, on ${layout.name}`, () => {
@@ -158,5 +160,21 @@ describe('a detached permit', () => {
     ]);
     expect(worker.scripts).to.equal(0);
     expect(permitOfThree.isHeld).to.equal(true);
+  });
+});
+
+describe('a damaged handle of a permit', () => {
+  it('cannot make Redis look for more permits than a semaphore can have', async () => {
+    const topology = await oneNode.get();
+    await using locker = new Locker(topology.connect());
+    const semaphore = locker.semaphore(newName(), {permits: 5});
+    const handle = await (await semaphore.acquire({permits: 2})).detach();
+    const token = `+${handle.token.slice(1, 12)}020000x1x0p5p1.mjl8x2k0`;
+    const lookUps = async () => at(await callsOf(at(topology.direct, 0), 'zscore'), 0);
+    const before = await lookUps();
+
+    expect(await rejectionOf(semaphore.adopt({...handle, token}))).to.be.an('error');
+
+    expect((await lookUps()) - before).to.be.below(5000);
   });
 });

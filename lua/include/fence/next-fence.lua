@@ -10,7 +10,7 @@
 -- same fencing token. Each step has room for 1024 fencing tokens a millisecond, more than a server
 -- can issue. `timeOfFence` in src/protocol/token.ts uses the same two numbers.
 --
--- @include server-ms
+-- @include foreign-key server-ms
 local FLOOR_STEP_MS = 256
 local FENCES_PER_STEP = 262144
 
@@ -24,13 +24,30 @@ local function counterTtlFor(ttlMs)
   return string.format('%d', math.max(tonumber(MIN_COUNTER_TTL_MS), 2 * ttlMs))
 end
 
+-- Whether a number under the key of a counter belongs to an application. A counter is never decades
+-- behind the clock, so an ordinary lock does not pay for the look at the TTL.
+local function isForeignCount(counter, number)
+  return number < fenceFloor() / 2 and livesForEver(counter)
+end
+
+-- Returns the value of a counter: 0 if the key is missing, and nil if the key is foreign.
+local function readCounter(counter)
+  local stored = redis.pcall('GET', counter)
+  if not stored then return 0 end
+  local number = tonumber(stored)
+  return number and not isForeignCount(counter, number) and number or nil
+end
+
+local function notACounter(counter)
+  return redis.error_reply('FENCE the key ' .. quoted(counter) .. ' is not a fencing counter')
+end
+
 -- If the previous counter of this script was missing: the first fencing token of a new counter.
 local firstFence
 
 -- Issues `count` fencing tokens. Returns the last of them, or an error.
 local function nextFence(counter, count, ttlMs)
   local MAX_SAFE_INTEGER = 9007199254740991
-  local NOT_A_COUNTER = 'FENCE the counter is not a whole number below 2^53'
 
   local floor = fenceFloor()
   -- The names of a batch are mostly all new or all in use, and a new counter needs only one SET.
@@ -41,15 +58,22 @@ local function nextFence(counter, count, ttlMs)
 
   local fence = redis.pcall('INCRBY', counter, count)
   if type(fence) ~= 'number' then
-    return string.find(fence.err, 'integer') and redis.error_reply(NOT_A_COUNTER) or fence
+    if isWrongType(fence) then return foreignKeyError(counter) end
+    return string.find(fence.err, 'integer') and notACounter(counter) or fence
   end
 
   local minFence = floor + count
   if fence < minFence or fence >= floor + FENCES_PER_STEP then
+    local before = fence - count
+    if fence >= MAX_SAFE_INTEGER or (before ~= 0 and isForeignCount(counter, before)) then
+      redis.call('INCRBY', counter, '-' .. count)
+      return notACounter(counter)
+    end
+
     -- The counter was last written in another step of the clock, so its TTL needs a renewal too.
     local wasMissing = fence == 1
     fence = math.max(fence, minFence)
-    if fence >= MAX_SAFE_INTEGER then return redis.error_reply(NOT_A_COUNTER) end
+    if fence >= MAX_SAFE_INTEGER then return notACounter(counter) end
     local text = string.format('%.0f', fence)
     redis.call('SET', counter, text, 'PX', ttlMs)
     firstFence = wasMissing and text

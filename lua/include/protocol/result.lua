@@ -4,6 +4,8 @@
 --   1841377949712385:{"id":7}    the run with this fencing token has returned `{"id":7}`
 --   1841377949712385-            that run has returned `undefined`
 --   forgotten 1b9d6bcd-...       `forget` was called; the random part differs for each call
+--
+-- @include foreign-key is-error
 local function resultOf(fence, content) return fence .. content end
 
 -- Returns the fencing token of the run that has stored a result, or nil after `forget`.
@@ -15,6 +17,12 @@ end
 -- Returns the beginning of a result: enough for the 16 digits of a fencing token and the separator.
 local function headOfResult(result) return string.sub(result, 1, 20) end
 
-local function resultKeyIsLock()
-  return redis.error_reply('WRONGTYPE the key of the result is that of a lock')
+-- Returns the stored result, false if there is none, or an error.
+local function readResult(resultKey)
+  local stored = redis.pcall('GET', resultKey)
+  if isWrongType(stored) then return foreignKeyError(resultKey) end
+  if not stored or isError(stored) then return stored end
+  local isOurs = string.find(stored, '^%d+:') or string.find(stored, '^%d+%-$')
+    or string.find(stored, '^forgotten ')
+  return isOurs and not livesForEver(resultKey) and stored or foreignKeyError(resultKey)
 end

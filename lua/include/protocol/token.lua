@@ -14,6 +14,9 @@ local SHARED = 'shared'
 local PROCESS_ID_LENGTH = 12
 local FIRST_MARK = 13
 
+-- The largest semaphore (src/protocol/keys.ts). A damaged token can claim any number of permits.
+local MAX_PERMITS = 1000
+
 local function processOf(token) return string.sub(token, 1, PROCESS_ID_LENGTH) end
 
 -- Whether the value of a lock is a token with the mark of a thief. A host name of another program,
@@ -25,13 +28,10 @@ local function isThief(value)
   return (string.find(processOf(value), '%u') or string.find(time, '%d')) ~= nil
 end
 
--- Whether a stored string looks like the value of a lock. Scripts ask before they overwrite a key
--- beside a lock, because `{a}:value` is both the announced value of the lock `{a}` and a valid name
--- for another lock. An announced value also begins with a token, but has a line break.
-local function isLockValue(text)
-  if not text then return false end
-  if text == SHARED then return true end
-  return string.find(text .. ' ', '^[%w_-]+%.%w+ ') ~= nil and not string.find(text, '\n')
+-- Whether a text begins with a token. The time in a token has at least eight digits.
+local function beginsWithToken(text)
+  local beforeTime, time = string.match(text .. ' ', '^([%w_-]+)%.([%l%d]+)%s')
+  return time ~= nil and #beforeTime > PROCESS_ID_LENGTH and #time >= 8
 end
 
 -- Returns the members that stand for a token in the set of readers, one for each permit. The first
@@ -39,7 +39,7 @@ end
 local function membersOf(token)
   local members = {token}
   local count, rest = string.match(token, '^0(%d+)x1x(.*)$', FIRST_MARK)
-  for i = 2, tonumber(count or 1) do
+  for i = 2, math.min(tonumber(count or 1), MAX_PERMITS) do
     members[i] = processOf(token) .. '0' .. count .. 'x' .. i .. 'x' .. rest
   end
   return members

@@ -22,7 +22,7 @@
 -- the index is complete even when it is used up. Earlier versions do not add their waiters, who are
 -- therefore missing from an open index until it expires.
 --
--- @include is-error server-ms protocol/entry protocol/queue-index
+-- @include is-error server-ms protocol/entry protocol/queue-index queue/foreign-queue
 
 -- Up to this length, reading the whole queue costs no more than using an index.
 local MAX_SHORT_QUEUE = 16
@@ -88,7 +88,9 @@ local function searchAll(queue, group)
   local fields, waiters, otherCount, indexFields = redis.call('HGETALL', queue), {}, 0, {}
   for i = 1, #fields, 2 do
     local field, entry = fields[i], fields[i + 1]
-    if expiryIn(entry) <= serverMs() then
+    if not isEntry(entry) then
+      -- The field belongs to an application, and stays.
+    elseif expiryIn(entry) <= serverMs() then
       redis.pcall('HDEL', queue, field)
     elseif isIndexField(field) then
       indexFields[#indexFields + 1] = field
@@ -117,7 +119,7 @@ local function searchEarliest(queue)
     if fields[i] < fields[at] then at = i end
   end
   local token, entry = fields[at - 1], fields[at]
-  if isIndexField(token) or expiryIn(entry) <= serverMs() then return nil end
+  if not isEntry(entry) or isIndexField(token) or expiryIn(entry) <= serverMs() then return nil end
   return {{token = token, entry = entry}}
 end
 
@@ -133,6 +135,7 @@ local function firstWaiters(queue, group, count)
     return count == 1 and group == EVERYONE and searchEarliest(queue) or searchAll(queue, group)
   end
   local index = readIndex(queue, group)
+  if not index and isForeignQueue(queue) then return {} end
   return index and isCurrent(index) and searchIndex(queue, index, count) or searchAll(queue, group)
 end
 
@@ -147,8 +150,8 @@ end
 -- Returns the number of entries in a queue. That includes entries that have expired since
 -- `searchAll` has last read the queue.
 local function waiterCount(queue)
-  local count = redis.call('HLEN', queue)
-  if count == 0 then return 0 end
+  local count = redis.pcall('HLEN', queue)
+  if isError(count) or count == 0 or isForeignQueue(queue) then return 0 end
   for _, name in ipairs({EVERYONE, IN_LINE, WATCHERS}) do
     local index = readIndex(queue, name)
     if index then count = count - fieldCountOf(index) end

@@ -36,7 +36,7 @@
 -- resumed or reset, the estimate is stored as `windowMs`, and `isWindowGuessed` is set until a
 -- process comes that has this window.
 --
--- @include prolong server-ms
+-- @include foreign-key prolong server-ms
 
 -- A `windowMs` that changes with every call would otherwise get an unused limit each time.
 local MAX_WINDOWS = 8
@@ -52,6 +52,18 @@ local TTL_STEP = 0.02
 -- Redis would write a large Lua number as 1e+15.
 local function digits(number)
   return string.format('%d', number)
+end
+
+-- Returns `epoch` and further fields. This must be a script's first look at the hash, because it
+-- ends the script if the key is foreign: every hash of a rate limit has an epoch.
+local function readEpochAnd(key, ...)
+  local fields = redis.pcall('HMGET', key, 'epoch', ...)
+  -- A second try raises an error, in the form that this server gives to errors of scripts.
+  if fields.err and not isWrongType(fields) then redis.call('HMGET', key, 'epoch') end
+  if not tonumber(fields[1] or '') and redis.call('EXISTS', key) == 1 then
+    error(foreignKeyMessage(key))
+  end
+  return unpack(fields)
 end
 
 -- `limit`, `generation` and `lastGroup` are texts.
@@ -171,9 +183,9 @@ end
 -- is `windowMs` as a text. `limit` is a number, or nil for the stored one.
 local function readRate(key, window, limit)
   local epoch, pauses, pausedUntil, writtenAt, resetAt, windowResetAt, recent, rearrangeAt,
-    firstWindow, isGuessed, starts, storedLimit, api = unpack(redis.call('HMGET', key,
-    'epoch', 'pauses', 'pausedUntil', 'writtenAt', 'resetAt', 'resetAt:' .. window, 'recent',
-    'rearrangeAt:' .. window, 'windowMs', 'isWindowGuessed', 'starts', 'limit', 'api'))
+    firstWindow, isGuessed, starts, storedLimit, api = readEpochAnd(key,
+    'pauses', 'pausedUntil', 'writtenAt', 'resetAt', 'resetAt:' .. window, 'recent',
+    'rearrangeAt:' .. window, 'windowMs', 'isWindowGuessed', 'starts', 'limit', 'api')
   local now = serverMs()
 
   -- Stored times move back with the clock. Some time has passed since the last write, so that calls

@@ -17,8 +17,12 @@ local function joinReaders(lock, counter, readers, token, ttlMs, counterTtlMs)
   local fence = readerFence(counter, isShared, counterTtlMs)
   if isError(fence) then return fence end
 
-  -- If the lock is free, any members are left over from a lock that was deleted.
-  redis.call('ZREMRANGEBYSCORE', readers, '-inf', isShared and serverMs() or '+inf')
+  if isShared then
+    redis.call('ZREMRANGEBYSCORE', readers, '-inf', serverMs())
+  else
+    local failure = clearReaders(readers)
+    if failure then return failure end
+  end
   prolongMembers(readers, membersOf(token), ttlMs)
   if isShared then prolong(lock, ttlMs) else redis.call('SET', lock, SHARED, 'PX', ttlMs) end
   prolong(readers, ttlMs)

@@ -1,0 +1,16 @@
+-- A lock whose wait queue is a foreign key works without a queue. Its waiters repeat their requests
+-- as always, but have no order, and are not notified.
+--
+-- @include foreign-key protocol/entry
+
+-- Each request of a waiter gives the queue this TTL, which is twice ENTRY_TTL_MS.
+local QUEUE_TTL_MS = 2000
+
+-- Whether the hash under the key of a wait queue belongs to an application.
+local function isForeignQueue(queue)
+  local NO_TTL = -1
+  local ttlMs = redis.call('PTTL', queue)
+  if ttlMs <= QUEUE_TTL_MS then return ttlMs == NO_TTL end
+  -- A real queue has a longer TTL only after the server's clock was set back.
+  return not isEntry(redis.call('HGETALL', queue)[2])
+end

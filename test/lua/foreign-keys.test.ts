@@ -1,0 +1,173 @@
+// Each key that holdfast derives from a name meets each kind of value that an application can have
+// stored there. The value must stay as it is, and each call must work or name the key.
+import {expect} from 'chai';
+import {Locker, type AcquireOptions} from 'holdfast';
+import {Lock as RedlockLock, Redlock} from 'holdfast/redlock';
+import {Redis} from 'ioredis';
+
+import {countdown} from '../support/countdown.js';
+import {namesOf} from '../support/listed.js';
+import {newName} from '../support/names.js';
+import {keyOf} from '../support/nodes.js';
+import {rejectionOf} from '../support/rejection.js';
+import type {RedisServer} from '../support/servers/redis-server.js';
+import {startRedis} from '../support/servers/start-redis.js';
+import {until} from '../support/until.js';
+
+const HOUR_MS = 3_600_000;
+
+/** The command that stores each value, without its key. */
+const VALUES: Readonly<Record<string, readonly [string, ...string[]]>> = {
+  'a text': ['SET', 'ann.example\nseat 1'],
+  'a date': ['SET', '2027-01-01'],
+  'a number': ['SET', '42'],
+  'another lock': ['SET', 'Zk3v-9Qa_x1B1f.mjl8x2k0'],
+  'a hash': ['HSET', 'ann', 'seat 1', '1', '12345678901234567890'],
+  'a large hash': ['HSET', ...Array.from({length: 80}, (_, index) => `${index}`)],
+  'a list': ['RPUSH', 'ann'],
+  'a set': ['SADD', 'ann'],
+  'a sorted set': ['ZADD', '1', 'ann.example'],
+  'a stream': ['XADD', '1-1', 'ann', 'seat 1'],
+};
+
+describe('a key of the application beside a lock', () => {
+  let server: RedisServer;
+  let redis: Redis;
+  let locker: Locker;
+  let other: Locker;
+  let redlock: Redlock;
+
+  before(async () => {
+    server = await startRedis();
+    redis = new Redis(server.url);
+    const options = {ttlMs: 60_000, nodeTimeoutMs: 10_000};
+    [locker, other] = [new Locker(redis, options), new Locker(redis, options)];
+    redlock = new Redlock([redis]);
+  });
+
+  after(async () => {
+    await Promise.all([locker.close(), other.close()]);
+    await redlock.quit();
+    await server.stop();
+  });
+
+  /** Waits behind a holder whose lock expires soon, so that no notification is needed. */
+  async function wait(names: readonly [string, ...string[]], options: AcquireOptions = {}) {
+    await redis.set(keyOf(names[0]), 'holder', 'PX', 10);
+    await other.using(names, options, () => {});
+  }
+
+  const rateOf = (name: string) => locker.rateLimit(name, {limit: 9, windowMs: 60_000});
+
+  const CALLS = {
+    lock: (name: string) => locker.using(name, (lock) => lock.extend()),
+    several: (name: string) => locker.using([name, newName()], () => {}),
+    read: (name: string) => locker.using(name, {mode: 'shared'}, (lock) => lock.extend()),
+    steal: async (name: string) => (await locker.steal(name)).release(),
+    wait: (name: string) => wait([name]),
+    waitForSeveral: (name: string) => wait([name, newName()]),
+    waitToRead: (name: string) => wait([name], {mode: 'shared'}),
+    announce: (name: string) => locker.using(name, (lock) => lock.announce('text')),
+    guard: (name: string) => locker.using(name, ({guard}) => guard.run([['GET', 'stock']])),
+    once: (name: string) => locker.once(name, () => 'result'),
+    forget: (name: string) => locker.forget(name),
+    tryStart: (name: string) => rateOf(name).tryStart(),
+    start: (name: string) => rateOf(name).start(),
+    pause: (name: string) => rateOf(name).pause(1000),
+    resume: (name: string) => rateOf(name).resume(),
+    reset: (name: string) => rateOf(name).reset(),
+    async extendByValue(name: string) {
+      await redis.set(keyOf(name), 'value', 'PX', 60_000);
+      const lock = new RedlockLock(redlock, [keyOf(name)], 'value', [], Date.now() + 60_000);
+      await (await lock.extend(10 * HOUR_MS)).release();
+    },
+    async listAndForce(name: string) {
+      await redis.set(keyOf(name), 'holder', 'PX', 60_000);
+      expect(await namesOf(locker, name)).to.deep.equal([name]);
+      expect(await locker.inspect(name)).to.include({isHeld: true, waiters: 0});
+      expect(await locker.forceRelease(name)).to.equal(true);
+    },
+  };
+
+  type Calls = readonly (keyof typeof CALLS)[];
+
+  /** For each key, the calls whose scripts get that key. */
+  const KEYS: Readonly<Record<string, {work?: Calls; refuse?: Calls}>> = {
+    fence: {
+      work: ['extendByValue', 'listAndForce'],
+      refuse: ['lock', 'several', 'read', 'steal', 'wait'],
+    },
+    queue: {
+      work: [
+        'lock',
+        'read',
+        'wait',
+        'waitForSeveral',
+        'waitToRead',
+        'announce',
+        'once',
+        'listAndForce',
+      ],
+    },
+    readers: {work: ['steal', 'listAndForce'], refuse: ['read']},
+    value: {work: ['listAndForce'], refuse: ['announce']},
+    result: {refuse: ['once', 'forget']},
+    'guarded-calls': {work: ['guard']},
+    rate: {refuse: ['tryStart', 'start', 'pause', 'resume', 'reset']},
+  };
+
+  for (const [suffix, {work = [], refuse = []}] of Object.entries(KEYS)) {
+    for (const [what, [command, ...args]] of Object.entries(VALUES)) {
+      async function check(call: Calls[number], {hasTtl}: {hasTtl: boolean}): Promise<void> {
+        const name = newName();
+        const key = `{${keyOf(name)}}:${suffix}`;
+        const remainingMs = countdown(HOUR_MS);
+        await redis.call(command, key, ...args);
+        if (hasTtl) await redis.pexpire(key, HOUR_MS);
+        const stored = await redis.dumpBuffer(key);
+
+        const error = await rejectionOf(CALLS[call](name));
+
+        expect(await redis.dumpBuffer(key), call).to.deep.equal(stored);
+        if (hasTtl) expect(await redis.pttl(key), call).to.be.within(...remainingMs());
+        else expect(await redis.pttl(key), call).to.equal(-1);
+        if (work.includes(call)) expect(error, call).to.equal(undefined);
+        else expect(String(error), call).to.include(key);
+        await until(async () => (await redis.exists(keyOf(name))) === 0);
+      }
+
+      it(`stays if it ends in :${suffix}, and is ${what}`, async () => {
+        // A number with a TTL cannot be told from a fencing counter.
+        const ttls = suffix === 'fence' && what === 'a number' ? [false] : [false, true];
+
+        await Promise.all(
+          [...work, ...refuse].flatMap((call) => ttls.map((hasTtl) => check(call, {hasTtl}))),
+        );
+      });
+    }
+  }
+
+  for (const field of ['epoch', 'pausedUntil']) {
+    it(`fails only its own caller if it is a rate limit whose ${field} is damaged`, async () => {
+      const names = Array.from({length: 5}, () => newName());
+      const checkAll = () => Promise.all(names.map((name) => rejectionOf(CALLS.tryStart(name))));
+      await checkAll();
+      await redis.hset(`{lock:${names[2]}}:rate`, field, 'none');
+
+      const errors = await checkAll();
+
+      expect(errors.map(Boolean)).to.deep.equal([false, false, true, false, false]);
+      for (const name of names.toSpliced(2, 1)) {
+        expect(await rateOf(name).inspect()).to.include({used: 2});
+      }
+    });
+  }
+
+  it('keeps its holder if it is a lock, and the lock beside it is stolen', async () => {
+    await using lock = await locker.acquire('{shop}:doc:readers');
+
+    await other.steal('{shop}:doc');
+
+    expect(await redis.get(keyOf('{shop}:doc:readers'))).to.equal(lock.token);
+  });
+});
