@@ -1,6 +1,7 @@
 import {parseArgs, type ParseArgsConfig} from 'node:util';
 
 import {usageError} from './exit.js';
+import {firstWordOf} from './passwords.js';
 import {parseTime} from './times.js';
 
 export type Options = NonNullable<ParseArgsConfig['options']>;
@@ -68,7 +69,8 @@ function parseOptions(
   } catch (error) {
     // Only the first sentence of Node.js is kept. Its advice about `--` does not fit a command line
     // in which `--` starts the user's program.
-    const [message = ''] = (error instanceof Error ? error.message : String(error)).split(/\.\s/);
+    const [sentence = ''] = (error instanceof Error ? error.message : String(error)).split(/\.\s/);
+    const message = sentence.replace(/(?<=^Unknown option ').+?(?='?$)/s, firstWordOf);
     const isShort = /^Unknown option '-[^-]/.test(message);
     throw usageError(isShort ? `${message}. Put "--" before a name that begins with "-"` : message);
   }
@@ -77,7 +79,9 @@ function parseOptions(
 /** Parses an option whose value is a whole number from 0 to `max`, which must be below 1000. */
 export function numberOf(option: string, text: string, max: number): number {
   if (/^\d{1,3}$/.test(text) && Number(text) <= max) return Number(text);
-  throw usageError(`Expected --${option} to be a whole number from 0 to ${max}, got "${text}"`);
+  throw usageError(
+    `Expected --${option} to be a whole number from 0 to ${max}, got "${firstWordOf(text)}"`,
+  );
 }
 
 /** Parses an option whose value is a time with a unit, and returns milliseconds. */
@@ -87,6 +91,6 @@ export function timeOf(option: string, text: string | undefined): number | undef
   if (ms !== undefined) return ms;
   const hint = /^\d+$/.test(text) ? `; did you mean ${text}s or ${text}ms?` : '';
   throw usageError(
-    `Expected --${option} to be a time with a unit (500ms, 10s, 1.5m, 2h), got "${text}"${hint}`,
+    `Expected --${option} to be a time with a unit (500ms, 10s, 1.5m, 2h), got "${firstWordOf(text)}"${hint}`,
   );
 }

@@ -11,6 +11,7 @@ import {release} from './commands/release.js';
 import {run} from './commands/run.js';
 import {who} from './commands/who.js';
 import {CliError, EXIT, usageError} from './exit.js';
+import {firstWordOf} from './passwords.js';
 import {withCommandLineAdvice} from './redis/hints.js';
 import {createReporter} from './reporter.js';
 
@@ -76,7 +77,9 @@ async function dispatch(args: readonly string[], context: Context): Promise<numb
   if (name === '--help' || name === '-h') return print(HELP);
   if (['--version', '-V', '-v'].includes(name)) return print(`${versionOfPackage()}\n`);
   const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
-  if (command === undefined) throw usageError(`Unknown command "${name}"; see holdfast --help`);
+  if (command === undefined) {
+    throw usageError(`Unknown command "${firstWordOf(name)}"; see holdfast --help`);
+  }
   // A `--help` after `--` belongs to the user's command, not to holdfast.
   const first = rest.find((arg) => ['--help', '-h', '--'].includes(arg));
   if (first === undefined || first === '--') {

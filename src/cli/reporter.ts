@@ -1,5 +1,6 @@
 import type {Context} from './command.js';
 import {printable} from '../common/printable.js';
+import {withoutPasswords} from './passwords.js';
 
 export interface Reporter {
   /** Prints a message, unless the user has passed `--quiet`. */
@@ -11,7 +12,9 @@ export interface Reporter {
 /** Returns a reporter that prints to stderr, so that stdout has only the command's output. */
 export function createReporter({stderr}: Context, isQuiet = false): Reporter {
   const error = (message: string): void => {
-    const lines = message.split('\n').map((line) => printable(line));
+    const lines = withoutPasswords(message)
+      .split('\n')
+      .map((line) => printable(line));
     stderr.write(`holdfast: ${lines.join('\n')}\n`);
   };
   return {error, info: (message) => isQuiet || error(message)};

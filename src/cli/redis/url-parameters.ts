@@ -84,8 +84,9 @@ export function readParameters(query: string, before: BeforeQuery): Settings {
   const tlsWishes = parameters.flatMap((parameter) => tlsWishOf(parameter) ?? []);
   if (before.isTls) tlsWishes.push(true);
   const databases = [before.db, ...search.getAll('db')].filter((text) => text !== '');
-  // An "&" in `?password=` cuts the password, whose rest then looks like another parameter.
-  const mayQuote = !search.has('password');
+  // An "&" in `?password=` cuts the password, whose rest then looks like another parameter. After
+  // a mistake such as `?password:secret`, the whole password is in the name of a parameter.
+  const mayQuote = !/pass|pwd/i.test(query);
 
   return {
     isTls: agreed('TLS', tlsWishes) ?? false,
@@ -136,7 +137,9 @@ function databaseOf(text: string): number {
 /** Returns the warning for a parameter that is not understood, or throws if it is important. */
 function warnOrRefuse([name, value]: Parameter, mayQuote: boolean): string {
   const title =
-    mayQuote && /^[\w.[\]-]{1,40}$/.test(name) ? `the parameter "${name}"` : 'a parameter';
+    mayQuote && value !== '' && /^[\w.[\]-]{1,40}$/.test(name)
+      ? `the parameter "${name}"`
+      : 'a parameter';
 
   // After a wrong separator, as in `?timeout=5;ssl=true`, a value contains further parameters.
   const names = [name, ...(value.match(/(?<=[;,? ])[\w.-]+(?==)/g) ?? [])];

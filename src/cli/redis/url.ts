@@ -14,6 +14,8 @@
 // `new URL` is not enough: it rejects several hosts and a socket with a user, and it cannot read
 // the generated passwords with `/`, `?` or `#` that people paste without encoding them.
 
+import {existsSync} from 'node:fs';
+
 import {usageError, type CliError} from '../exit.js';
 import {mayContainAtSign, readParameters} from './url-parameters.js';
 
@@ -80,6 +82,12 @@ const WITHOUT_SCHEME = /^(?:[^/]*@)?(?:[\w.-]+|\[[\da-f:.]+\]):\d+(?:\/\d*)?(?:\
 const SEVERAL_URLS = /:\/\/.*(?:redis|valkey|unix)[\w+]*:\/\/|@[\w.-]+:\d+(?:\/\d*)?[\s,;].*@/is;
 
 /**
+ * Signs that a password has slipped into the path of a socket or the name of a master, which are
+ * printed: `//:secret@host` lacks its scheme, and `/redis.sock&password=secret` its `?`.
+ */
+const MISPLACED_PASSWORD = /^\/+[^/]*[:@]|:.*@|password=|[&;](?:pass|.*=)/i;
+
+/**
  * Parses the URL of a server, of a Unix socket, or of a master that Sentinels watch.
  *
  * @throws {CliError} if the URL is malformed or ambiguous, or has a parameter that is not supported
@@ -103,6 +111,11 @@ export function parseRedisUrl(url: string): RedisUrl {
   }
 
   const {hosts: hostList, master, path} = groups;
+  if (MISPLACED_PASSWORD.test(path ?? master ?? '') && !(path !== undefined && existsSync(path))) {
+    throw malformed(
+      'that may have a password in its path. Begin the URL with its scheme, and its parameters with "?"',
+    );
+  }
   const defaultPort = kind === 'sentinel' ? SENTINEL_PORT : SERVER_PORT;
   const hosts = hostList?.split(',').map((host) => endpointOf(host, defaultPort)) ?? [];
   const [username = '', ...passwordParts] = userInfo.split(':');
