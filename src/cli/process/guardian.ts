@@ -10,6 +10,8 @@ import {spawn, type ChildProcessByStdio} from 'node:child_process';
 import {accessSync, constants} from 'node:fs';
 import type {Writable} from 'node:stream';
 
+import {IS_WINDOWS} from './windows.js';
+
 export const SHELL = '/bin/sh';
 
 // A stopped command acts on SIGTERM only after SIGCONT. The script goes on if a `kill` fails,
@@ -25,7 +27,7 @@ kill -s KILL -- "$target"
 `;
 
 /**
- * Starts a guardian. Call this before starting the command, which must write its process ID to the
+ * Starts a guardian. Call this before starting the command, whose process ID must be written to the
  * guardian's `stdin`, or the negated ID of its process group.
  *
  * Returns undefined if there is no shell, as in minimal containers.
@@ -35,6 +37,7 @@ kill -s KILL -- "$target"
 export function startGuardian(
   graceMs: number,
 ): ChildProcessByStdio<Writable, null, null> | undefined {
+  if (IS_WINDOWS) return undefined;
   try {
     accessSync(SHELL, constants.X_OK);
   } catch {

@@ -2,6 +2,7 @@ import {constants} from 'node:os';
 
 import {endBySignal} from '../../common/runtime.js';
 import {CliError, EXIT} from '../exit.js';
+import {IS_WINDOWS} from './windows.js';
 
 /** Signals that are forwarded to the command. */
 const FORWARDED = [
@@ -67,6 +68,8 @@ export class Signals {
       this.#ended.abort(new CliError(EXIT.signal + constants.signals[name], `Ended by ${name}`));
       return;
     }
+    // On Windows, a killed process has the exit code 1, which would mean that the lock is free.
+    if (IS_WINDOWS) process.exit(EXIT.signal + constants.signals[name]);
     for (const each of FORWARDED) process.off(each, this.#onSignal);
     endBySignal(name);
   }

@@ -1,0 +1,104 @@
+// Starts the process of the user's command, in one of two ways:
+//
+//   through a shell   The shell tells the guardian its process ID, and then becomes the command. So
+//                     there is no moment in which the command runs unguarded.
+//   directly          holdfast tells the guardian just after the start. This way is used if there
+//                     is no shell, or if the shell would damage the environment.
+//
+// `env name=value command` could repair the environment, but would show the values to all users.
+
+import {spawn, type ChildProcess} from 'node:child_process';
+import {once} from 'node:events';
+import type {Writable} from 'node:stream';
+
+import {CliError, EXIT} from '../exit.js';
+import {withoutPasswords} from '../passwords.js';
+import {SHELL} from './guardian.js';
+import {IS_WINDOWS} from './windows.js';
+
+interface StartOptions {
+  readonly env: Readonly<NodeJS.ProcessEnv>;
+  readonly isShell: boolean;
+  /** Whether the command gets a process group of its own. */
+  readonly isGroup: boolean;
+  /** The stdin of the guardian, which is undefined on a system without a shell. */
+  readonly toGuardian: Writable | undefined;
+}
+
+interface Started {
+  readonly child: ChildProcess;
+  /** What signals are sent to: the process ID, or the negated ID of the process group. */
+  readonly target: number;
+}
+
+/** dash drops each variable with another kind of name, such as `spring.profiles.active`. */
+const SHELL_IDENTIFIER = /^[a-z_]\w*$/i;
+
+/** The variables that dash or bash reset for their own use. */
+const RESET_BY_SHELL = /^(?:IFS|LINENO|OPTERR|OPTIND|PPID|PS[124]|RANDOM|SECONDS)$/;
+
+const survivesShell = (name: string): boolean =>
+  SHELL_IDENTIFIER.test(name) && !RESET_BY_SHELL.test(name);
+
+/** @throws {CliError} if no process can be started. */
+export async function startCommand(
+  command: readonly string[],
+  options: StartOptions,
+): Promise<Started> {
+  try {
+    return await chooseAndStart(command, options);
+  } catch (cause) {
+    const code = cause instanceof Error && 'code' in cause ? cause.code : undefined;
+    const hint = IS_WINDOWS && !options.isShell ? '. A batch file, such as npm, needs --shell' : '';
+    throw new CliError(
+      code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable,
+      `Cannot run a command: ${String(cause)}${hint}`,
+      {cause},
+    );
+  }
+}
+
+function chooseAndStart(command: readonly string[], options: StartOptions): Promise<Started> {
+  const {env, isShell, toGuardian} = options;
+  const [file = ''] = command;
+  if (toGuardian === undefined) return startDirectly(command, options);
+  if (isShell) return startThroughShell([SHELL, '-c', command.join(' ')], options);
+  // If a URL has slipped into the place of the program, the shell's error would quote it whole.
+  if (withoutPasswords(file) !== file) return startDirectly(command, options);
+  if (Object.keys(env).every((name) => survivesShell(name))) {
+    return startThroughShell(command, options);
+  }
+  // On some systems, only a shell can run a script without a "#!" line.
+  return startDirectly(command, options).catch(() => startThroughShell(command, options));
+}
+
+async function startThroughShell(
+  command: readonly string[],
+  {env, isGroup, toGuardian}: StartOptions,
+): Promise<Started> {
+  const script = `echo ${isGroup ? '-' : ''}$$ >&3; exec "$@" 3>&-`;
+  const child = spawn(SHELL, ['-c', script, 'holdfast', ...command], {
+    env,
+    detached: isGroup,
+    stdio: ['inherit', 'inherit', 'inherit', toGuardian],
+  });
+  return {child, target: await targetOf(child, isGroup)};
+}
+
+async function startDirectly(
+  command: readonly string[],
+  {env, isShell, isGroup, toGuardian}: StartOptions,
+): Promise<Started> {
+  const [file = '', ...args] = isShell ? [command.join(' ')] : command;
+  const child = spawn(file, args, {env, shell: isShell, detached: isGroup, stdio: 'inherit'});
+  const target = await targetOf(child, isGroup);
+  toGuardian?.write(`${target}\n`);
+  return {child, target};
+}
+
+/** Rejects with the error of a process that has not started. */
+async function targetOf(child: ChildProcess, isGroup: boolean): Promise<number> {
+  if (child.pid !== undefined) return isGroup ? -child.pid : child.pid;
+  const [error] = await once(child, 'error');
+  throw error;
+}

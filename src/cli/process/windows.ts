@@ -1,0 +1,30 @@
+// Windows has no process groups and no signals between processes. Node.js accepts the names of a
+// few signals there, but each of them kills one process at once.
+
+import {spawn, type ChildProcess} from 'node:child_process';
+import {once} from 'node:events';
+import {join} from 'node:path';
+
+export const IS_WINDOWS: boolean = process.platform === 'win32';
+
+const TASKKILL_WITHIN_MS = 10_000;
+
+/** Kills a process with all its descendants, or only the process itself if `taskkill` fails. */
+export async function killTree(child: ChildProcess): Promise<void> {
+  // After the process has exited, another process can get its ID.
+  if (!child.kill(0)) return;
+  // Without the whole path, Windows would first look for the program in the current folder.
+  const file = join(process.env['SystemRoot'] ?? 'C:/Windows', 'System32', 'taskkill.exe');
+  try {
+    const taskkill = spawn(file, ['/pid', String(child.pid), '/t', '/f'], {
+      stdio: 'ignore',
+      windowsHide: true,
+      timeout: TASKKILL_WITHIN_MS,
+    });
+    await once(taskkill, 'exit');
+  } catch {
+    // `taskkill` is missing or forbidden.
+  }
+  // This comes last, because `taskkill` finds the descendants only through their living parent.
+  child.kill('SIGKILL');
+}
