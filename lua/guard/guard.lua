@@ -29,7 +29,7 @@ local function work(KEYS, ARGV)
   -- @work
 end
 -- Everything else is defined below `work`, so that the user's script cannot see it.
--- @include is-error prolong server-ms protocol/token protocol/replies
+-- @include foreign-key is-error prolong server-ms protocol/token protocol/replies
 local token, lockCount, callNumber = ARGV[1], tonumber(ARGV[2]), tonumber(ARGV[3])
 local isSentAgain, lifeMs = ARGV[4] == '1', tonumber(ARGV[5]) - serverMs()
 local calls = KEYS[lockCount + 1]
@@ -74,10 +74,10 @@ end
 
 -- Whether the hash of recorded calls belongs to an application.
 local function isForeignHash()
-  if type(record) == 'string' then return not beginsWithToken(record) end
   local count = redis.pcall('HLEN', calls)
   if isError(count) or count == 0 then return false end
-  return count > RECORDED_CALLS or not beginsWithToken(redis.call('HGETALL', calls)[2])
+  if count > RECORDED_CALLS or livesForEver(calls) then return true end
+  return not beginsWithToken(type(record) == 'string' and record or redis.call('HGETALL', calls)[2])
 end
 
 -- Returns false if the server is out of memory, or if the key is foreign or forbidden to the user.

@@ -14,7 +14,8 @@
 --            value        what this owner has announced; nil if it has announced nothing
 --            reader...    the members of the set of readers that have not expired
 --
--- @include server-ms printable protocol/token protocol/announced-value queue/first-waiters
+-- @include foreign-key server-ms printable protocol/token protocol/announced-value
+-- @include queue/first-waiters
 local lock, counter, queue, valueKey, readers = KEYS[1], KEYS[2], KEYS[3], KEYS[4], KEYS[5]
 
 -- The limit keeps the reply small however many wait.
@@ -39,8 +40,8 @@ local reply = {
   owner and announcement and valueIn(announcement, owner),
 }
 if owner == SHARED then
-  for _, member in ipairs(redis.call('ZRANGEBYSCORE', readers, serverMs(), '+inf')) do
-    reply[#reply + 1] = member
-  end
+  local members = redis.pcall('ZRANGEBYSCORE', readers, serverMs(), '+inf')
+  if members.err and not isWrongType(members) then return members end
+  for _, member in ipairs(members) do reply[#reply + 1] = member end
 end
 return reply

@@ -41,7 +41,7 @@ export const hashTagOf = (key: string): string => HASH_TAG.exec(key)?.groups?.['
  * the keys beside it must be able to share its hash slot.
  *
  * Other collisions remain possible, such as a lock `{a}:value` with the value of the lock `a`. The
- * scripts detect those and refuse them.
+ * scripts leave such a key alone; see lua/include/foreign-key.lua.
  */
 export const isLockKey = (key: string, isCluster = true): boolean =>
   (!isCluster || hasTag(key) || !key.includes('}')) && !(key.includes('}') && endsWith(key, FENCE));

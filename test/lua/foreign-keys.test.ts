@@ -163,6 +163,39 @@ describe('a key of the application beside a lock', () => {
     });
   }
 
+  for (const [suffix, command, ...args] of [
+    ['guarded-calls', 'HSET', '1', 'customer-portal.internal up'],
+    ['fence', 'SET', '1234567890123456789'],
+  ] as const) {
+    it(`gets no TTL if it ends in :${suffix}, and appears while the lock is held`, async () => {
+      const name = newName();
+      const key = `{${keyOf(name)}}:${suffix}`;
+      await using lock = await locker.acquire(name);
+      await redis.call(command, key, ...args);
+
+      await Promise.all([lock.extend(), lock.guard.run([['GET', 'stock']])]);
+
+      expect(await redis.pttl(key)).to.equal(-1);
+    });
+  }
+
+  it('does not fail `list` if it has replaced the readers of a shared lock', async () => {
+    const name = newName();
+    await redis.mset(keyOf(name), 'shared', `{${keyOf(name)}}:readers`, 'text');
+
+    expect(await namesOf(locker, name)).to.deep.equal([name]);
+  });
+
+  it('is not what a rate limit leaves that has expired during a script', async () => {
+    const name = newName();
+    const key = `{${keyOf(name)}}:rate`;
+    await redis.hset(key, 'request:123', '1 1798220655123 ; 0');
+
+    await CALLS.start(name);
+
+    expect(await redis.pttl(key)).to.be.above(0);
+  });
+
   it('keeps its holder if it is a lock, and the lock beside it is stolen', async () => {
     await using lock = await locker.acquire('{shop}:doc:readers');
 

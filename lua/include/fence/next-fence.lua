@@ -14,6 +14,8 @@
 local FLOOR_STEP_MS = 256
 local FENCES_PER_STEP = 262144
 
+local MAX_SAFE_INTEGER = 9007199254740991
+
 -- A counter lives for twice the TTL of its lock, and at least this long (src/lease/timing.ts).
 local MIN_COUNTER_TTL_MS = '60000'
 
@@ -35,7 +37,8 @@ local function readCounter(counter)
   local stored = redis.pcall('GET', counter)
   if not stored then return 0 end
   local number = tonumber(stored)
-  return number and not isForeignCount(counter, number) and number or nil
+  local isCount = number and number % 1 == 0 and number <= MAX_SAFE_INTEGER
+  return isCount and not isForeignCount(counter, number) and number or nil
 end
 
 local function notACounter(counter)
@@ -47,8 +50,6 @@ local firstFence
 
 -- Issues `count` fencing tokens. Returns the last of them, or an error.
 local function nextFence(counter, count, ttlMs)
-  local MAX_SAFE_INTEGER = 9007199254740991
-
   local floor = fenceFloor()
   -- The names of a batch are mostly all new or all in use, and a new counter needs only one SET.
   if firstFence and count == '1' and redis.call('SET', counter, firstFence, 'PX', ttlMs, 'NX') then

@@ -6,11 +6,16 @@
 -- Each request of a waiter gives the queue this TTL, which is twice ENTRY_TTL_MS.
 local QUEUE_TTL_MS = 2000
 
+-- Reading a larger hash at each request of a waiter would hold up the server.
+local MAX_EXAMINED_FIELDS = 1000
+
 -- Whether the hash under the key of a wait queue belongs to an application.
 local function isForeignQueue(queue)
   local NO_TTL = -1
   local ttlMs = redis.call('PTTL', queue)
   if ttlMs <= QUEUE_TTL_MS then return ttlMs == NO_TTL end
-  -- A real queue has a longer TTL only after the server's clock was set back.
+  -- A real queue has a longer TTL only after the server's clock was set back, until the next
+  -- request of one of its waiters.
+  if redis.call('HLEN', queue) > MAX_EXAMINED_FIELDS then return true end
   return not isEntry(redis.call('HGETALL', queue)[2])
 end

@@ -54,13 +54,22 @@ local function digits(number)
   return string.format('%d', number)
 end
 
+-- Whether a hash without an epoch belongs to an application. If a rate limit expires during
+-- reserve-starts.lua, the last two writes of that script can leave such a hash too.
+local function isForeignHash(key)
+  local count = redis.call('HLEN', key)
+  if count == 0 or count > 2 then return count > 0 end
+  local field = redis.call('HGETALL', key)[1]
+  return not (string.find(field, '^request:%d+$') or string.find(field, '^tail:%d+$'))
+end
+
 -- Returns `epoch` and further fields. This must be a script's first look at the hash, because it
--- ends the script if the key is foreign: every hash of a rate limit has an epoch.
+-- ends the script if the key is foreign.
 local function readEpochAnd(key, ...)
   local fields = redis.pcall('HMGET', key, 'epoch', ...)
   -- A second try raises an error, in the form that this server gives to errors of scripts.
   if fields.err and not isWrongType(fields) then redis.call('HMGET', key, 'epoch') end
-  if not tonumber(fields[1] or '') and redis.call('EXISTS', key) == 1 then
+  if fields.err or (not tonumber(fields[1] or '') and isForeignHash(key)) then
     error(foreignKeyMessage(key))
   end
   return unpack(fields)

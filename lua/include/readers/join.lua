@@ -4,7 +4,7 @@
 -- Returns the fencing token for a reader, or an error. The first reader takes a new fencing token,
 -- which is larger than that of every earlier writer. Readers who join it take the same one.
 local function readerFence(counter, isShared, counterTtlMs)
-  local fence = isShared and tonumber(redis.call('GET', counter) or '0') or 0
+  local fence = isShared and readCounter(counter) or 0
   -- A counter below the floor may come from a node that has restarted with older data.
   if fence <= fenceFloor() then return nextFence(counter, '1', counterTtlMs) end
   return fence
