@@ -111,7 +111,7 @@ describe('a key of the application beside a lock', () => {
     },
     readers: {work: ['steal', 'listAndForce'], refuse: ['read']},
     value: {work: ['listAndForce'], refuse: ['announce']},
-    result: {refuse: ['once', 'forget']},
+    result: {work: ['once'], refuse: ['forget']},
     'guarded-calls': {work: ['guard']},
     rate: {refuse: ['tryStart', 'start', 'pause', 'resume', 'reset']},
   };
