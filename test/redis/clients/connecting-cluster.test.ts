@@ -6,7 +6,10 @@ import {ioredisPackages} from '../../support/clients/packages.js';
 describe('a Cluster client that is not ready', () => {
   for (const ioredis of ioredisPackages) {
     for (const status of ['connecting', 'connect', 'disconnecting', 'close', 'reconnecting']) {
-      it(`is left alone in the status "${status}", with ${ioredis.title}`, async () => {
+      // In the status `connect`, only a look-up frees a client whose ready check hangs.
+      const expected = status === 'connect' ? ['refreshSlotsCache'] : [];
+
+      it(`gets ${expected[0] ?? 'no call'} in the status "${status}", with ${ioredis.title}`, async () => {
         const calls: string[] = [];
         const client = Object.assign(new ioredis.Cluster([], {lazyConnect: true}), {
           status,
@@ -25,7 +28,7 @@ describe('a Cluster client that is not ready', () => {
         await adapter.findMasters?.();
         await adapter.senderFor?.('a').catch(() => {});
 
-        expect(calls).to.deep.equal([]);
+        expect([...new Set(calls)]).to.deep.equal(expected);
       });
     }
   }
