@@ -1,6 +1,6 @@
 import {expect} from 'chai';
 import {execFileSync} from 'node:child_process';
-import {mkdtemp, rm, writeFile} from 'node:fs/promises';
+import {mkdtemp, rm, symlink, writeFile} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 
@@ -65,5 +65,32 @@ describe('a command with variables that a shell would drop or change', () => {
     await rm(folder, {recursive: true});
 
     expect(codes).to.deep.equal([127, 126, 7]);
+  });
+
+  it('gets a correct PWD, which may be a symbolic link', async () => {
+    const link = join(tmpdir(), `holdfast-link-${crypto.randomUUID()}`);
+    await symlink(process.cwd(), link);
+    const printed = [];
+    for (const PWD of [undefined, '/', '.', link]) {
+      const one = await start('run', ['--', 'printenv', 'PWD'], {...DOTTED, PWD});
+      await one.ended;
+      printed.push(one.stdout.trim());
+    }
+    await rm(link);
+
+    expect(printed).to.deep.equal([process.cwd(), process.cwd(), process.cwd(), link]);
+  });
+
+  it('is started through the shell if these are only prompts', async () => {
+    const cleared = Object.fromEntries(
+      Object.keys(process.env)
+        .filter((name) => name !== 'PATH' && name !== 'REDIS_URLS')
+        .map((name) => [name, undefined]),
+    );
+    const env = {...cleared, PS1: '(venv) ', PS2: '> ', PS4: '+ '};
+    const one = await start('run', ['--', 'true'], {...env, NODE_DEBUG: 'child_process'});
+
+    expect(await one.ended).to.equal(0);
+    expect(one.stderr).to.contain('exec "$@"');
   });
 });

@@ -89,4 +89,11 @@ describe('the command line prints no password', () => {
 
     expect(stderr).to.contain('unknown command').and.not.contain(MARK);
   });
+
+  it('that stands in the place of a command for the shell', async () => {
+    const one = holdfast(urls, ['run', newName(), '--shell', '--', `redis://:${MARK}@${host}`]);
+
+    expect(await one.ended).to.equal(127);
+    expect(one.stderr).to.not.contain(MARK);
+  });
 });

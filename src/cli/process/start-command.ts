@@ -9,6 +9,7 @@
 
 import {spawn, type ChildProcess} from 'node:child_process';
 import {once} from 'node:events';
+import {realpathSync} from 'node:fs';
 import type {Writable} from 'node:stream';
 
 import {CliError, EXIT} from '../exit.js';
@@ -34,8 +35,11 @@ interface Started {
 /** dash drops each variable with another kind of name, such as `spring.profiles.active`. */
 const SHELL_IDENTIFIER = /^[a-z_]\w*$/i;
 
-/** The variables that dash or bash reset for their own use. */
-const RESET_BY_SHELL = /^(?:IFS|LINENO|OPTERR|OPTIND|PPID|PS[124]|RANDOM|SECONDS)$/;
+/**
+ * The variables that dash or bash reset for their own use. Prompts such as `PS1` are left out: a
+ * virtualenv exports one, and a prompt is not worth an unguarded start.
+ */
+const RESET_BY_SHELL = /^(?:IFS|LINENO|OPTERR|OPTIND|PPID|RANDOM|SECONDS)$/;
 
 const survivesShell = (name: string): boolean =>
   SHELL_IDENTIFIER.test(name) && !RESET_BY_SHELL.test(name);
@@ -61,9 +65,11 @@ export async function startCommand(
 function chooseAndStart(command: readonly string[], options: StartOptions): Promise<Started> {
   const {env, isShell, toGuardian} = options;
   const [file = ''] = command;
+  // If a URL has slipped into the place of the program, the shell's error would quote it whole.
+  if (/^[\w+]{2,}:\/\//.test(file)) return startDirectly(command, {...options, isShell: false});
   if (toGuardian === undefined) return startDirectly(command, options);
   if (isShell) return startThroughShell([SHELL, '-c', command.join(' ')], options);
-  // If a URL has slipped into the place of the program, the shell's error would quote it whole.
+  // The shell would also quote a password in a word such as `URL=redis://:secret@host`.
   if (withoutPasswords(file) !== file) return startDirectly(command, options);
   if (Object.keys(env).every((name) => survivesShell(name))) {
     return startThroughShell(command, options);
@@ -90,10 +96,27 @@ async function startDirectly(
   {env, isShell, isGroup, toGuardian}: StartOptions,
 ): Promise<Started> {
   const [file = '', ...args] = isShell ? [command.join(' ')] : command;
-  const child = spawn(file, args, {env, shell: isShell, detached: isGroup, stdio: 'inherit'});
+  const child = spawn(file, args, {
+    env: IS_WINDOWS ? env : {...env, PWD: correctedPwd(env['PWD'])},
+    shell: isShell,
+    detached: isGroup,
+    stdio: 'inherit',
+  });
   const target = await targetOf(child, isGroup);
   toGuardian?.write(`${target}\n`);
   return {child, target};
+}
+
+/** Returns the current folder. As in a shell, a `PWD` that leads there through a link is kept. */
+function correctedPwd(pwd: string | undefined): string | undefined {
+  let folder = pwd;
+  try {
+    folder = process.cwd();
+    if (pwd?.startsWith('/') === true && realpathSync(pwd) === folder) return pwd;
+  } catch {
+    // One of the two folders does not exist.
+  }
+  return folder;
 }
 
 /** Rejects with the error of a process that has not started. */
