@@ -3,6 +3,7 @@
 import {expect} from 'chai';
 import * as fc from 'fast-check';
 
+import {firstWordOf, withoutPasswords} from '#internal/cli/passwords.js';
 import {nodesOf} from '#internal/cli/redis/nodes.js';
 
 import {sweepOfRuns} from '../support/sweeps.js';
@@ -62,5 +63,72 @@ describe('the password of a mistyped URL', () => {
     }
     const redis = ['redis+sentinel://password-store:26379/password-store'];
     expect(nodesOf({redis}, {})[0]).to.include({master: 'password-store'});
+  });
+
+  for (const url of [
+    'redis://host?p%61ssword=a&*=1',
+    'redis://host?timeout=1;password=a&*=1',
+    '/run/r.sock,pass=*',
+    '/run/r.sock:*',
+  ]) {
+    it(`is not printed for ${url}`, () => {
+      expect(printedOf(url.replace('*', MARK))).to.not.contain(MARK);
+    });
+  }
+
+  for (const [query, name] of [
+    ['ssl', 'ssl'],
+    ['keyPrefix=passport:&database=2', 'database'],
+  ]) {
+    it(`is not suspected in ?${query}`, () => {
+      expect(printedOf(`redis://host?${query}`)).to.contain(`the parameter "${name}"`);
+    });
+  }
+});
+
+describe('a message', () => {
+  for (const name of [
+    'user:ann@example.com:42',
+    'default:ann@example.com',
+    'deploy:app@sha256:3fa',
+    'https://medium.com/@ann',
+    'reset-password=42',
+    'render?pass=2',
+    'prod:deploy@web1:4123',
+    'redis://host:6379/1',
+    'redis://[::1]:6379',
+    'redis://host:port/db',
+  ]) {
+    it(`shows ${name} whole`, () => {
+      expect(withoutPasswords(`"${name}"`)).to.equal(`"${name}"`);
+    });
+  }
+
+  for (const name of [
+    'redis://host?pass=*',
+    'host,password=*',
+    'REDIS_PASSWORD=*',
+    'default:*@localhost',
+    'default:*@host:12345',
+    ':*@host:12345',
+    'me:*@host:6380',
+    'https://me:*@host/a',
+    'redis://*/a@host',
+    'redis://:*host:6379',
+    'redis://me:*host',
+  ]) {
+    it(`hides the password of ${name}, and keeps the quotes`, () => {
+      expect(withoutPasswords(`"${name.replace('*', MARK)}"`))
+        .to.match(/^".+"$/)
+        .and.not.contain(MARK);
+    });
+  }
+
+  it('shows a short value of digits and punctuation whole', () => {
+    expect(['1:30', '=3', ':1234567890'].map((value) => firstWordOf(value))).to.deep.equal([
+      '1:30',
+      '=3',
+      '…',
+    ]);
   });
 });

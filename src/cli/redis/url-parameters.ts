@@ -36,6 +36,10 @@ const SUPPORTED: ReadonlySet<string> = new Set(['db', 'username', 'password', 'k
 
 const FAMILY = /^[046]$/;
 
+/** A parameter without a value may be a password, so it is quoted only if it is a known word. */
+const KNOWN_WORD =
+  /^(?:tls|ssl|(?:in)?secure|verify|database|prefix|namespace|cluster|sentinel|master|replicas|quorum|family|timeout)$/i;
+
 /** Subjects that are too important to ignore, and how the names of their parameters look. */
 const IMPORTANT = [
   {
@@ -86,7 +90,9 @@ export function readParameters(query: string, before: BeforeQuery): Settings {
   const databases = [before.db, ...search.getAll('db')].filter((text) => text !== '');
   // An "&" in `?password=` cuts the password, whose rest then looks like another parameter. After
   // a mistake such as `?password:secret`, the whole password is in the name of a parameter.
-  const mayQuote = !/pass|pwd/i.test(query);
+  const mayQuote = !parameters.some(
+    ([name, value]) => /pass|pwd/i.test(name) || /password|(?:pass|pwd)=/i.test(value),
+  );
 
   return {
     isTls: agreed('TLS', tlsWishes) ?? false,
@@ -137,7 +143,7 @@ function databaseOf(text: string): number {
 /** Returns the warning for a parameter that is not understood, or throws if it is important. */
 function warnOrRefuse([name, value]: Parameter, mayQuote: boolean): string {
   const title =
-    mayQuote && value !== '' && /^[\w.[\]-]{1,40}$/.test(name)
+    mayQuote && (value !== '' || KNOWN_WORD.test(name)) && /^[\w.[\]-]{1,40}$/.test(name)
       ? `the parameter "${name}"`
       : 'a parameter';
 

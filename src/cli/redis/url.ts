@@ -85,7 +85,7 @@ const SEVERAL_URLS = /:\/\/.*(?:redis|valkey|unix)[\w+]*:\/\/|@[\w.-]+:\d+(?:\/\
  * Signs that a password has slipped into the path of a socket or the name of a master, which are
  * printed: `//:secret@host` lacks its scheme, and `/redis.sock&password=secret` its `?`.
  */
-const MISPLACED_PASSWORD = /^\/+[^/]*[:@]|:.*@|password=|[&;](?:pass|.*=)/i;
+const MISPLACED_PASSWORD = /^\/+[^/]*[:@]|:.*@|password=|,(?:pass|pwd)=|\.sock:|[&;](?:pass|.*=)/i;
 
 /**
  * Parses the URL of a server, of a Unix socket, or of a master that Sentinels watch.
