@@ -1,15 +1,13 @@
 import {clientOf} from '#internal/redis/clients/index.js';
 import {expect} from 'chai';
+import {VirtualClock} from 'holdfast/testing';
 
 import {ioredisPackages} from '../../support/clients/packages.js';
 
 describe('a Cluster client that is not ready', () => {
   for (const ioredis of ioredisPackages) {
     for (const status of ['connecting', 'connect', 'disconnecting', 'close', 'reconnecting']) {
-      // In the status `connect`, only a look-up frees a client whose ready check hangs.
-      const expected = status === 'connect' ? ['refreshSlotsCache'] : [];
-
-      it(`gets ${expected[0] ?? 'no call'} in the status "${status}", with ${ioredis.title}`, async () => {
+      it(`is left alone in the status "${status}", with ${ioredis.title}`, async () => {
         const calls: string[] = [];
         const client = Object.assign(new ioredis.Cluster([], {lazyConnect: true}), {
           status,
@@ -28,8 +26,26 @@ describe('a Cluster client that is not ready', () => {
         await adapter.findMasters?.();
         await adapter.senderFor?.('a').catch(() => {});
 
-        expect([...new Set(calls)]).to.deep.equal(expected);
+        expect(calls).to.deep.equal([]);
       });
     }
+
+    it(`looks its masters up if one ready check hangs for a second, with ${ioredis.title}`, async () => {
+      using clock = new VirtualClock().install();
+      let lookUps = 0;
+      const client = new ioredis.Cluster([], {lazyConnect: true});
+      expect(client).to.have.property('connectionEpoch', 0);
+      Object.assign(client, {status: 'connect', refreshSlotsCache: () => (lookUps += 1)});
+      const counts: number[] = [];
+
+      for (const connectionEpoch of [1, 2, 2]) {
+        Object.assign(client, {connectionEpoch});
+        clientOf(client).onSilence?.();
+        counts.push(lookUps);
+        await clock.advance(1000);
+      }
+
+      expect(counts).to.deep.equal([0, 0, 1]);
+    });
   }
 });
