@@ -22,7 +22,7 @@ const VALUES: Readonly<Record<string, readonly [string, ...string[]]>> = {
   'a date': ['SET', '2027-01-01'],
   'a number': ['SET', '42'],
   'another lock': ['SET', 'Zk3v-9Qa_x1B1f.mjl8x2k0'],
-  'a hash': ['HSET', 'ann', 'seat 1', '1', '12345678901234567890'],
+  'a hash': ['HSET', 'request:1', 'seat 1', '1', '12345678901234567890'],
   'a large hash': ['HSET', ...Array.from({length: 80}, (_, index) => `${index}`)],
   'a list': ['RPUSH', 'ann'],
   'a set': ['SADD', 'ann'],
@@ -111,7 +111,7 @@ describe('a key of the application beside a lock', () => {
     },
     readers: {work: ['steal', 'listAndForce'], refuse: ['read']},
     value: {work: ['listAndForce'], refuse: ['announce']},
-    result: {work: ['once'], refuse: ['forget']},
+    result: {refuse: ['once', 'forget']},
     'guarded-calls': {work: ['guard']},
     rate: {refuse: ['tryStart', 'start', 'pause', 'resume', 'reset']},
   };
@@ -131,7 +131,9 @@ describe('a key of the application beside a lock', () => {
         expect(await redis.dumpBuffer(key), call).to.deep.equal(stored);
         if (hasTtl) expect(await redis.pttl(key), call).to.be.within(...remainingMs());
         else expect(await redis.pttl(key), call).to.equal(-1);
-        if (work.includes(call)) expect(error, call).to.equal(undefined);
+        // Beside another lock, `once` runs its work without storing the result.
+        const works = work.includes(call) || (call === 'once' && what === 'another lock');
+        if (works) expect(error, call).to.equal(undefined);
         else expect(String(error), call).to.include(key);
         await until(async () => (await redis.exists(keyOf(name))) === 0);
       }

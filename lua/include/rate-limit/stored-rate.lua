@@ -59,8 +59,13 @@ end
 local function isForeignHash(key)
   local count = redis.call('HLEN', key)
   if count == 0 or count > 2 then return count > 0 end
-  local field = redis.call('HGETALL', key)[1]
-  return not (string.find(field, '^request:%d+$') or string.find(field, '^tail:%d+$'))
+  local fields = redis.call('HGETALL', key)
+  for i = 1, #fields, 2 do
+    local kind = string.match(fields[i], '^(%l+):%d+$')
+    local hasOurName = kind == 'request' or kind == 'tail'
+    if not (hasOurName and string.find(fields[i + 1], '^%d+ %d+ ')) then return true end
+  end
+  return false
 end
 
 -- Returns `epoch` and further fields. This must be a script's first look at the hash, because it
