@@ -1,8 +1,11 @@
+import type {Socket} from 'node:dgram';
 import {readFile} from 'node:fs/promises';
 import {dirname, isAbsolute} from 'node:path';
 import type {Readable} from 'node:stream';
 import {GenericContainer, getContainerRuntimeClient, Wait} from 'testcontainers';
 import type {ContainerRuntimeClient} from 'testcontainers';
+import {until} from '../until.js';
+import {bindUdp} from './free-port.js';
 import {readyLine, startError} from './redis-process.js';
 import type {Launch} from './redis-process.js';
 
@@ -42,12 +45,23 @@ async function start(image: string, args: readonly string[], dir: string): Promi
         log += chunk.toString();
       });
     });
+  using _ = await turnToStart();
   try {
     const started = await container.start();
     return started.getId();
   } catch (cause) {
     throw log === '' ? cause : startError(log);
   }
+}
+
+/** Just below the ports of free-port.ts. Whoever has bound this UDP port may start a container. */
+const TURN_PORT = 11_999;
+
+/** Waits until no other test starts a container, because Podman 4.3 can crash at two starts at once. */
+async function turnToStart(): Promise<Disposable> {
+  let socket: Socket | undefined;
+  await until(async () => (socket = await bindUdp(TURN_PORT)) !== undefined, 50_000);
+  return {[Symbol.dispose]: () => void socket?.close()};
 }
 
 /** The server's own folder, and the folders of the certificates and sockets that `args` name. */

@@ -26,14 +26,21 @@ export async function freePort(): Promise<number> {
   }
 }
 
-async function reserve(port: number): Promise<boolean> {
+/** Resolves to undefined if this or another process has bound the port already. */
+export async function bindUdp(port: number): Promise<Socket | undefined> {
   const socket = createSocket('udp4').bind(port, '127.0.0.1').unref();
   try {
     await once(socket, 'listening');
+    return socket;
   } catch {
     socket.close();
-    return false;
+    return undefined;
   }
+}
+
+async function reserve(port: number): Promise<boolean> {
+  const socket = await bindUdp(port);
+  if (socket === undefined) return false;
   if (reservations.push(socket) > maxReservations) reservations.shift()?.close();
   return true;
 }
