@@ -34,7 +34,7 @@ describe('an in-memory node and a server', () => {
     const token = fc.constantFrom('process-one.1', 'process-one.2', 'process-two.1');
     const fence = fc.constantFrom(...[1, 2, 3, 9].map((more) => String(2 ** 52 + more)));
     const call: fc.Arbitrary<LockCall> = fc.oneof(
-      token.map((by): LockCall => ['acquire', [LOCK, FENCE], [...TTLS, by, '16']]),
+      token.map((by): LockCall => ['acquireWithInfo', [LOCK, FENCE], [...TTLS, by, '16']]),
       token.map((by): LockCall => [
         'acquireQueued',
         [LOCK, FENCE, QUEUE],

@@ -1,4 +1,4 @@
-import {acquire} from '#internal/redis/scripts.generated.js';
+import {acquireWithInfo} from '#internal/redis/scripts.generated.js';
 import {expect} from 'chai';
 import {Locker, NodeError, QuorumError} from 'holdfast';
 
@@ -165,7 +165,7 @@ describe('a locker on one node', () => {
 
   it('releases what a server acquires after a freeze, long after the caller has got an error', async () => {
     const name = newName();
-    await nodes.redis(0).script('LOAD', acquire.text);
+    await nodes.redis(0).script('LOAD', acquireWithInfo.text);
     const [before = 0] = await callsOf(nodes.redis(0), 'set');
     await nodes.server(0).pause();
 

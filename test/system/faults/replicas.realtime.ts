@@ -1,4 +1,4 @@
-import {acquire} from '#internal/redis/scripts.generated.js';
+import {acquireWithInfo} from '#internal/redis/scripts.generated.js';
 import {expect} from 'chai';
 import {Locker, LockLostError, QuorumError} from 'holdfast';
 import {Redis} from 'ioredis';
@@ -181,7 +181,13 @@ describe('a locker with `replicas: 1`', () => {
     const lockKey = keyOf(newName());
     const send = async (): Promise<number> => {
       const args = ['10000', '60000', 'token', '1'];
-      const reply = await redis.eval(acquire.text, 2, lockKey, `{${lockKey}}:fence`, ...args);
+      const reply = await redis.eval(
+        acquireWithInfo.text,
+        2,
+        lockKey,
+        `{${lockKey}}:fence`,
+        ...args,
+      );
       expect(reply).to.be.above(0);
       return Number(/^master_repl_offset:(\d+)/m.exec(await redis.info('replication'))?.[1]);
     };

@@ -11,7 +11,10 @@ import {rejectionOf} from '../../support/rejection.js';
 describe('a script that has written, and then meets a "non local key",', () => {
   const memory = new MemoryNodes();
 
-  function lockerThatStopsOnceIn({sha1, text}: typeof scripts.acquire, meanwhile?: () => unknown) {
+  function lockerThatStopsOnceIn(
+    {sha1, text}: typeof scripts.acquireWithInfo,
+    meanwhile?: () => unknown,
+  ) {
     let hasStopped = false;
     return new Locker({
       async send(command, args) {
@@ -25,7 +28,7 @@ describe('a script that has written, and then meets a "non local key",', () => {
   }
 
   it('does not leave its lock in the way of the next attempt', async () => {
-    const locker = lockerThatStopsOnceIn(scripts.acquire);
+    const locker = lockerThatStopsOnceIn(scripts.acquireWithInfo);
 
     const lock = await memory.clock.until(locker.tryAcquire('a'));
 
