@@ -9,15 +9,15 @@ import type {NodeError} from '../../errors.js';
 import type {OnLogin} from '../clients/client.js';
 import {Connection, type Channel} from '../connection/connection.js';
 import {consequenceOf, explain} from '../errors/explain.js';
-import {closedError, Deliveries} from './deliveries.js';
-import {Delivery, type DeliveryParts} from './delivery.js';
-import type {NodeHealth} from './node-health.js';
+import {closedError, Deliveries} from './delivery/deliveries.js';
+import {Delivery, type DeliveryParts} from './delivery/delivery.js';
+import type {NodeHealth} from './health/node-health.js';
 import type {Node} from './node.js';
-import {Outage} from './outage.js';
+import {Outage} from './health/outage.js';
 import {ReplyTimes} from './reply-times.js';
 import type {ScriptCall} from './script-call.js';
-import {ScriptSender} from './script-sender.js';
-import {Throttle, type ThrottledNode} from './throttle.js';
+import {ScriptSender} from './delivery/script-sender.js';
+import {Throttle, type ThrottledNode} from './throttle/throttle.js';
 
 export interface ServerOptions {
   readonly node: Node;

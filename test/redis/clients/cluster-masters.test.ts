@@ -1,5 +1,5 @@
 import type {Sender} from '#internal/redis/clients/client.js';
-import {allMasters} from '#internal/redis/clients/shared/cluster-masters.js';
+import {allMasters} from '#internal/redis/clients/cluster/cluster-masters.js';
 import {expect} from 'chai';
 
 import {rejectionOf} from '../../support/rejection.js';

@@ -1,7 +1,7 @@
 // Each master of a Cluster replaces its connection by itself, whatever happens to the others.
 // The table of troubles has one trouble at a time, so these tests give a second master its own.
 
-import {ClusterReplacement} from '#internal/redis/clients/shared/cluster-replacement.js';
+import {ClusterReplacement} from '#internal/redis/clients/cluster/cluster-replacement.js';
 import {expect} from 'chai';
 import {LockTimeoutError} from 'holdfast';
 

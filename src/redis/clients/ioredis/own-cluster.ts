@@ -1,4 +1,4 @@
-import type {OwnCluster} from '../shared/cluster-scanners.js';
+import type {OwnCluster} from '../cluster/cluster-scanners.js';
 import {handleFailuresOfAsking} from './asking.js';
 import {disconnect, isIoredisCluster, type IoredisCluster, type IoredisRedis} from './client.js';
 import {watchLogin, watchServerLogins} from './login.js';

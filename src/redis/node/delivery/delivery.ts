@@ -15,24 +15,24 @@
 // A call is sent again after `NOSCRIPT`, and is unsent again if its connection breaks or is
 // replaced. `repeatedBy` of the call says whether its caller does that instead.
 
-import {inBackground} from '../../common/background.js';
-import {isError} from '../../common/is-error.js';
-import type {Link} from '../../common/ordered-list.js';
-import type {NodeError} from '../../errors.js';
-import {ClientClosedError} from '../clients/client.js';
-import type {Channel, Connection} from '../connection/connection.js';
-import {isAnswer, isNoScript, isRefusal, suggestsReplica} from '../errors/explain.js';
-import {probe} from '../scripts.generated.js';
+import {inBackground} from '../../../common/background.js';
+import {isError} from '../../../common/is-error.js';
+import type {Link} from '../../../common/ordered-list.js';
+import type {NodeError} from '../../../errors.js';
+import {ClientClosedError} from '../../clients/client.js';
+import type {Channel, Connection} from '../../connection/connection.js';
+import {isAnswer, isNoScript, isRefusal, suggestsReplica} from '../../errors/explain.js';
+import {probe} from '../../scripts.generated.js';
 import type {Deliveries} from './deliveries.js';
 import {areKeysMoving, mayMeetMovingKeys} from './moving-keys.js';
-import type {NodeHealth} from './node-health.js';
-import type {Node} from './node.js';
-import {OUTAGE_MS, type Outage} from './outage.js';
-import type {ReplyTimes} from './reply-times.js';
-import type {ScriptCall} from './script-call.js';
+import type {NodeHealth} from '../health/node-health.js';
+import type {Node} from '../node.js';
+import {OUTAGE_MS, type Outage} from '../health/outage.js';
+import type {ReplyTimes} from '../reply-times.js';
+import type {ScriptCall} from '../script-call.js';
 import type {ScriptSender} from './script-sender.js';
-import type {Throttle} from './throttle.js';
-import type {Flight} from './window.js';
+import type {Throttle} from '../throttle/throttle.js';
+import type {Flight} from '../throttle/window.js';
 
 export interface DeliveryParts {
   readonly node: Node;

@@ -1,7 +1,7 @@
-import type {OnLogin} from '../clients/client.js';
-import type {Channel} from '../connection/connection.js';
-import type {Script} from '../script.js';
-import type {ScriptCall} from './script-call.js';
+import type {OnLogin} from '../../clients/client.js';
+import type {Channel} from '../../connection/connection.js';
+import type {Script} from '../../script.js';
+import type {ScriptCall} from '../script-call.js';
 
 export interface ScriptSenderListeners {
   /** Called just before a call is sent. */

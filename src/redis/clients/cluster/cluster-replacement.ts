@@ -15,8 +15,8 @@ import {messageOf} from '../../../common/message-of.js';
 import {within} from '../../../common/within.js';
 import type {Master, OwnConnection, Replacement, Sender} from '../client.js';
 import {ClusterScanners, type OwnCluster} from './cluster-scanners.js';
-import {firstKeyOf} from './key-arguments.js';
-import {reachMasterOf, roleOf} from './role.js';
+import {firstKeyOf} from '../shared/key-arguments.js';
+import {reachMasterOf, roleOf} from '../shared/role.js';
 
 /**
  * After these replies a command was not executed, and another server has its key. The last one

@@ -20,16 +20,16 @@
 // writes, the first call of an outage takes up to two seconds. When Sentinel replaces a master that
 // hangs, `ifUnavailable` can go on running for up to a second.
 
-import {inBackground} from '../../common/background.js';
-import {isError} from '../../common/is-error.js';
-import type {Clock} from '../../common/clock.js';
-import {EarliestTimer} from '../../common/earliest-timer.js';
-import {afterInput} from '../../common/runtime.js';
-import type {NodeError} from '../../errors.js';
-import {isAnswer, refusesWrites, showsService} from '../errors/explain.js';
-import type {Script} from '../script.js';
-import * as scripts from '../scripts.generated.js';
-import type {ScriptCall} from './script-call.js';
+import {inBackground} from '../../../common/background.js';
+import {isError} from '../../../common/is-error.js';
+import type {Clock} from '../../../common/clock.js';
+import {EarliestTimer} from '../../../common/earliest-timer.js';
+import {afterInput} from '../../../common/runtime.js';
+import type {NodeError} from '../../../errors.js';
+import {isAnswer, refusesWrites, showsService} from '../../errors/explain.js';
+import type {Script} from '../../script.js';
+import * as scripts from '../../scripts.generated.js';
+import type {ScriptCall} from '../script-call.js';
 
 /** How long a server must fail until it is down. */
 export const OUTAGE_MS = 1000;

@@ -13,7 +13,7 @@
 // Comparing time and work misses a backlog that many processes build up together, because the share
 // of each process is small. So a reply that is delayed by over a second counts as an overload too.
 
-import type {ReplyTimes, Sample} from './reply-times.js';
+import type {ReplyTimes, Sample} from '../reply-times.js';
 
 /** Slower replies are not compared with the work: heavy jitter would often match it by chance. */
 const MAX_JITTER_MS = 450;

@@ -2,7 +2,7 @@ import {within} from '../../../common/within.js';
 
 /**
  * The wait counts as silence of a master, so it must stay well below `LAST_CHANCE_MS` in
- * node/outage.ts. Otherwise a slow look-up would make a healthy master count as down.
+ * node/health/outage.ts. Otherwise a slow look-up would make a healthy master count as down.
  */
 const LOOK_UP_WAIT_MS = 150;
 

@@ -15,7 +15,7 @@
 // overload-signs.ts tells the two kinds of slow replies apart.
 
 import {OverloadSigns} from './overload-signs.js';
-import type {Demand, ReplyTimes} from './reply-times.js';
+import type {Demand, ReplyTimes} from '../reply-times.js';
 
 /** A reply is slow if it takes this much longer than the fastest one. */
 export const SLOW_MS = 80;
