@@ -4,7 +4,7 @@ import type {RedisClient} from './client.js';
 
 /**
  * Runs a script with `EVALSHA`, and with `EVAL` if the server does not know it. Nothing is
- * remembered between calls, so a restart, a fail-over and `SCRIPT FLUSH` need no care.
+ * remembered between calls, so a restart, a failover and `SCRIPT FLUSH` need no care.
  */
 export async function runScript(
   client: RedisClient,

@@ -45,7 +45,7 @@ export class VirtualServer {
   readonly #clock: VirtualClock;
   readonly #machine: Machine;
   readonly #peers = new Set<Peer>();
-  /** The connections that a fail-over has left on a replica. */
+  /** The connections that a failover has left on a replica. */
   readonly #onFormerMaster = new WeakSet<Peer>();
   /** The texts of the scripts that the server knows, by their SHA-1. */
   readonly #scripts = new Map<string, string>();

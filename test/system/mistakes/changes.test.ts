@@ -2,8 +2,8 @@ import {expect} from 'chai';
 import {readFileSync} from 'node:fs';
 
 import {MUTATIONS as OF_PROGRAMS} from '../combinations/mutations.js';
-import {MUTATIONS as OF_FAIL_OVERS} from '../../redis/fail-over/support/mutations.js';
-import {runFailOvers} from '../../redis/fail-over/support/run-fail-overs.js';
+import {MUTATIONS as OF_FAILOVERS} from '../../redis/failover/support/mutations.js';
+import {runFailovers} from '../../redis/failover/support/run-failovers.js';
 import {CONTROLS, MUTATIONS as OF_SIMULATION} from '../simulation/mutations.js';
 import {applyChanges, type Change} from '../../support/change-library.js';
 import {MISTAKES} from './mistakes.js';
@@ -16,7 +16,7 @@ const LISTS: Readonly<Record<string, List>> = {
   'the mutations of the simulation': OF_SIMULATION,
   'the controls of the simulation': CONTROLS,
   'the mutations of the programs': OF_PROGRAMS,
-  'the mutations of the fail-overs': OF_FAIL_OVERS,
+  'the mutations of the failovers': OF_FAILOVERS,
 };
 
 const readModelFile = (file: string): string =>
@@ -46,7 +46,7 @@ describe('a change of the library that a test makes on purpose', () => {
   it('ends the run with an error if its part is missing, also in a file that the run does not use', async () => {
     const changes: Change[] = [['election/term.js', 'xyzzy()', '']];
 
-    const outcome = await runFailOvers({
+    const outcome = await runFailovers({
       library: 'ioredis 6',
       tasks: [],
       atATime: 1,

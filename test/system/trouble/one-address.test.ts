@@ -14,7 +14,7 @@ async function usedServer(): Promise<Scene> {
   return scene;
 }
 
-describe('a fail-over behind one address', () => {
+describe('a failover behind one address', () => {
   it('lets a call wait for a new master whose writes are paused for two seconds', async () => {
     using scene = await usedServer();
     const {clock, locker, ownServer} = scene;

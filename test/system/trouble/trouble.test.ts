@@ -123,7 +123,7 @@ describe('calls in trouble', () => {
       loginStepMs: 409,
     });
     testCell(afterTroubleCalled('a dead connection', slowLogin));
-    testCell(afterTroubleCalled('a fail-over', slowLogin));
+    testCell(afterTroubleCalled('a failover', slowLogin));
   });
 
   describe("while the application's client stays on a former master", () => {
@@ -139,8 +139,8 @@ describe('calls in trouble', () => {
       {calmMs: 1500, otherCallsEveryMs: 400},
     );
     const quietSpell = cellOf('rate.tryStart', 'no trouble', 'one node', {calmMs: 12_000});
-    testCell(afterTroubleCalled('a fail-over', slowReplies));
-    testCell(afterTroubleCalled('a fail-over', quietSpell));
-    testCell(afterTroubleCalled('a fail-over', deadMaster));
+    testCell(afterTroubleCalled('a failover', slowReplies));
+    testCell(afterTroubleCalled('a failover', quietSpell));
+    testCell(afterTroubleCalled('a failover', deadMaster));
   });
 });

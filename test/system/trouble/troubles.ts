@@ -325,7 +325,7 @@ export const EARLIER_TROUBLES: Readonly<Record<string, EarlierTrouble>> = {
     leaves: 'a connection of our own',
     pass: passing(forgetConnections, OVER_A_SECOND, resetConnections),
   },
-  'a fail-over': {
+  'a failover': {
     leaves: 'the client on a replica',
     pass: passing(failOver, OVER_A_SECOND, () => {}),
   },

@@ -63,7 +63,7 @@ async function outcomeAfterDeath(scene: Scene, servers: readonly VirtualServer[]
 describe('a master of a Cluster that is far away', () => {
   const cases = [
     {other: 'stays a replica', trouble: staysReplica, roundTripMs: 700},
-    {other: 'has had a fail-over', trouble: failsOver, roundTripMs: 400},
+    {other: 'has had a failover', trouble: failsOver, roundTripMs: 400},
   ];
   for (const {other, trouble, roundTripMs} of sweep(cases, (_, index) => index === 1)) {
     it(`does not count as down when another master ${other}`, async () => {
@@ -82,8 +82,8 @@ describe('a master of a Cluster that is far away', () => {
 
 describe('a lock on a Cluster in which another master stays a replica', () => {
   const cases = [
-    {event: 'a fail-over of its master before that', trouble: failsOver, atMs: 0},
-    {event: 'a fail-over of its master meanwhile', trouble: failsOver, atMs: 2500},
+    {event: 'a failover of its master before that', trouble: failsOver, atMs: 0},
+    {event: 'a failover of its master meanwhile', trouble: failsOver, atMs: 2500},
     {event: 'the death of its connection', trouble: losesConnections, atMs: 2500},
   ];
   for (const {event, trouble, atMs} of sweep(cases, (_, index) => index === 2)) {

@@ -8,7 +8,7 @@
 //   a scanner     serves a scan, as cluster-scanners.ts describes
 //
 // Each master finds its dead connection by itself, so the first call to a master that the locker
-// has never used takes half a second for that. While one connection is dead, a fail-over or a
+// has never used takes half a second for that. While one connection is dead, a failover or a
 // broken connection at another master can delay a call by a second.
 
 import {messageOf} from '../../../common/message-of.js';

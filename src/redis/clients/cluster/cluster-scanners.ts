@@ -33,7 +33,7 @@ export class ClusterScanners {
       try {
         return await within(KEPT_CLIENT_MS, this.#mastersWith(kept, scanEnded));
       } catch (error) {
-        // Its connections may have died while it was idle, or it has missed a fail-over.
+        // Its connections may have died while it was idle, or it has missed a failover.
         if (!this.#inUse.delete(kept)) throw error;
         kept.close();
       }

@@ -1,4 +1,4 @@
-// Parses what a sentinel says: its lists of servers, and its messages about a fail-over.
+// Parses what a sentinel says: its lists of servers, and its messages about a failover.
 //
 // When the group "main" fails over from 10.0.0.1 to 10.0.0.2, these messages are published:
 //
@@ -6,7 +6,7 @@
 //   +promoted-slave   slave 10.0.0.2:6379 10.0.0.2 6379 @ main 10.0.0.1 6379
 //   +switch-master    main 10.0.0.1 6379 10.0.0.2 6379
 
-/** The channels on which sentinels announce a fail-over, in the order of its steps. */
+/** The channels on which sentinels announce a failover, in the order of its steps. */
 export const PROMOTION_CHANNELS = ['+selected-slave', '+promoted-slave', '+switch-master'] as const;
 
 /** A sentinel's announcement that a replica is about to become the master, or has become it. */
@@ -54,7 +54,7 @@ export interface Group {
   readonly replicas: readonly ServerInfo[];
 }
 
-/** Returns the replica that a sentinel has selected, while that sentinel leads a fail-over. */
+/** Returns the replica that a sentinel has selected, while that sentinel leads a failover. */
 export const selectedReplicaIn = ({replicas}: Group): ServerInfo | undefined =>
   replicas.find(({flags = ''}) => /\bpromoted\b/.test(flags));
 

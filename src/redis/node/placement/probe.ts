@@ -143,7 +143,7 @@ export class Probe {
       return true;
     }
     // Some reads have missed the marker. That proves several servers only if the probe's last step,
-    // which deletes the marker, still finds it, because a restart, a fail-over or its TTL may have
+    // which deletes the marker, still finds it, because a restart, a failover or its TTL may have
     // removed it.
     if (await deleting) return false;
     const lost = new Error('the server has lost data while it was being probed');

@@ -1,5 +1,5 @@
 // Runs one column of a table. Its cells run at the same time, and cells with the same set-up share
-// their servers, so that one outage or fail-over serves dozens of clients.
+// their servers, so that one outage or failover serves dozens of clients.
 import {concurrentTests} from '../../../support/concurrent-tests.js';
 import {Deferred} from '../../../support/deferred.js';
 import {CommandLog} from './command-log.js';

@@ -133,7 +133,7 @@ async function afterGivingUp(subject: Subject): Promise<void> {
   expect(application.hasEnded()).to.equal(true);
 }
 
-async function afterFailOver(subject: Subject): Promise<void> {
+async function afterFailover(subject: Subject): Promise<void> {
   const {scene, form} = subject;
   const {servers} = scene;
   // With this strategy, a client that is made to leave the old master does not reach the new one.
@@ -277,7 +277,7 @@ const COLUMNS: readonly Column[] = [
     // Cluster clients, and Sentinel clients of the package redis, go to the new master themselves.
     isOpenedFor: ({family, topology}) =>
       topology === 'server' || (topology === 'Sentinel' && family === 'ioredis'),
-    run: afterFailOver,
+    run: afterFailover,
     isInStep: true,
   },
   {title: 'the connection for `replicas`', isOpenedFor: isNoPool, run: forReplicas},

@@ -89,7 +89,7 @@ const TROUBLES: readonly Trouble[] = [
     end: (servers) => servers.restart(),
   },
   {
-    title: 'a fail-over after a crash',
+    title: 'a failover after a crash',
     rulesOut: (form, row) =>
       missesNewMaster(form, row) || mayNeverClose(form, row) || staysDead(form, row),
     down: 'the master',
@@ -97,7 +97,7 @@ const TROUBLES: readonly Trouble[] = [
     end: (servers) => servers.failOver(),
   },
   {
-    title: 'a planned fail-over',
+    title: 'a planned failover',
     down: 'nothing',
     begin: (servers) => servers.failOver(),
     async end() {},
@@ -111,7 +111,7 @@ interface Subject {
   readonly options: ReconnectOptions;
 }
 
-/** Resolves when holdfast would hear of a fail-over. It subscribes a moment after its first call. */
+/** Resolves when holdfast would hear of a failover. It subscribes a moment after its first call. */
 async function untilFollowing({servers}: Scene, {connectionName}: Application): Promise<void> {
   if (servers.topology !== 'Sentinel') return;
   await until(async () => {
@@ -190,7 +190,7 @@ async function stopsLocking({scene, trouble, form, options}: Subject): Promise<v
   await untilFollowing(scene, application);
 
   await scene.together(() => trouble.begin(servers));
-  // After a planned fail-over, this call lets holdfast open a connection of its own.
+  // After a planned failover, this call lets holdfast open a connection of its own.
   await (trouble.down === 'nothing'
     ? locker.using(newTaggedName(), () => {})
     : expectFallback(locker));

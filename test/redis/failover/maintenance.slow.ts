@@ -1,0 +1,99 @@
+// Each operation meets each deployment. The clients share the servers of a test, but each has its
+// own process, because only the exit of a process shows that nothing was left open.
+// workers/maintenance.worker.ts has the checks of the locks.
+import {expect} from 'chai';
+import {fork, type ChildProcess} from 'node:child_process';
+
+import {until} from '../../support/until.js';
+import {deployments, PATIENCE_MS} from './support/deployments.js';
+import {operations} from './support/operations.js';
+import type {Order, Setup, Use} from './workers/maintenance.worker.js';
+
+const WORKER = new URL('workers/maintenance.worker.js', import.meta.url);
+
+const CLIENTS = [
+  {library: 'ioredis 6', replicas: 0},
+  {library: 'ioredis 6', replicas: 1},
+  {library: 'redis 6', replicas: 0},
+  {library: 'redis 6', replicas: 1},
+];
+
+class Application {
+  readonly #title: string;
+  readonly #child: ChildProcess;
+  #state = 'starting';
+  #stderr = '';
+  #hasEnded = false;
+
+  constructor(setup: Setup) {
+    this.#title = `${setup.library} with replicas: ${setup.replicas}`;
+    this.#child = fork(WORKER, [JSON.stringify(setup)], {execArgv: [], silent: true});
+    this.#child.stderr?.on('data', (text: Buffer) => (this.#stderr += text.toString()));
+    this.#child.on('message', (state: string) => (this.#state = state));
+    this.#child.on('close', () => (this.#hasEnded = true));
+  }
+
+  /** Also resolves if the process has failed, which `finish` then reports. */
+  untilReady(): Promise<void> {
+    return until(() => this.#state === 'ready' || this.#hasEnded, PATIENCE_MS);
+  }
+
+  useLocks(use: Use): Promise<void> {
+    this.#send(use);
+    return this.untilReady();
+  }
+
+  /** Lets the process check its locks and close. Resolves to what went wrong, if anything did. */
+  async finish(): Promise<string | undefined> {
+    this.#send('finish');
+    const outcome = await until(() => this.#hasEnded, PATIENCE_MS).then(
+      () => 'has failed',
+      () => 'does not exit',
+    );
+    if (this.#child.exitCode === 0) return undefined;
+    return `${this.#title} ${outcome} in the state "${this.#state}"\n${this.#stderr}`;
+  }
+
+  kill(): void {
+    this.#child.kill('SIGKILL');
+  }
+
+  #send(order: Order): void {
+    if (!this.#child.connected) return;
+    this.#state = order;
+    this.#child.send(order);
+  }
+}
+
+describe('locks keep working, and processes exit by themselves', function () {
+  this.timeout(5 * PATIENCE_MS);
+
+  for (const [operation, operate] of Object.entries(operations)) {
+    for (const [servers, deploy] of Object.entries(deployments)) {
+      it(`after ${operation} on ${servers}`, async () => {
+        const deployment = await deploy();
+        const {place} = deployment;
+        const applications: Application[] = [];
+        const useLocks = (use: Use): Promise<unknown> =>
+          Promise.all(applications.map((each) => each.useLocks(use)));
+        try {
+          await deployment.untilHealthy();
+          for (const client of CLIENTS) applications.push(new Application({...client, place}));
+          await Promise.all(applications.map((each) => each.untilReady()));
+          // A failover may lose a lock that has not reached the replicas yet.
+          await deployment.untilHealthy();
+
+          await operate(deployment, useLocks);
+          await useLocks('ask once');
+
+          const outcomes = await Promise.all(applications.map((each) => each.finish()));
+          const failures = outcomes.filter((outcome) => outcome !== undefined);
+          expect(failures, failures.join('\n')).to.have.length(0);
+        } finally {
+          for (const application of applications) application.kill();
+          await place.stop();
+        }
+      });
+    }
+  }
+});

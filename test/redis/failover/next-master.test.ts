@@ -1,0 +1,22 @@
+import type {Failover} from '#internal/redis/clients/sentinel/failover.js';
+import {connectWhenPromoted} from '#internal/redis/clients/sentinel/next-master.js';
+import {expect} from 'chai';
+
+describe('a connection to the next master, behind one address and without `run_id`', () => {
+  it('is opened again if the promotion has come only while it was examined', async () => {
+    const failover = {
+      isAddressInDoubt: true,
+      isPromoted: false,
+      isNewMaster: async () => void (failover.isPromoted = true),
+    };
+    const werePromoted: boolean[] = [];
+    const open = () => {
+      werePromoted.push(failover.isPromoted);
+      return {ready: Promise.resolve(), isOpen: true, send: async () => 'role:master', close() {}};
+    };
+
+    await connectWhenPromoted(failover as unknown as Failover, open as never).ready;
+
+    expect(werePromoted).to.deep.equal([false, true]);
+  });
+});

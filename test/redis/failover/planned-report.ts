@@ -1,0 +1,71 @@
+// Counts what planned failovers do to locks and to writes, with every server and client, and prints the figures of docs/sentinel.md. The first argument
+// is how many there are for each row; with 20 it takes half an hour. The second one is how many replicas the master has.
+import {spawn} from 'node:child_process';
+import {once} from 'node:events';
+import {text} from 'node:stream/consumers';
+import {fileURLToPath} from 'node:url';
+
+import {installed} from '../../support/servers/find-redis.js';
+import {removeForeignAddresses} from '../../support/servers/foreign-addresses.js';
+import {lostOf} from './support/counter.js';
+import type {Report} from './workers/planned.worker.js';
+
+removeForeignAddresses();
+
+const WORKER = fileURLToPath(new URL('workers/planned.worker.js', import.meta.url));
+
+const SERVERS = ['redis-server=7', 'redis-server=8', 'valkey-server=9'];
+
+const [, , count = '20', size = '2'] = process.argv;
+
+const sumOf = (reports: readonly Report[], valueOf: (report: Report) => number): number =>
+  reports.reduce((sum, report) => sum + valueOf(report), 0);
+
+/** The most sections that one counter has lost in one failover. */
+const mostLost = (reports: readonly Report[], isGuarded: boolean): number =>
+  Math.max(
+    ...reports.flatMap(({tallies}) =>
+      tallies.filter((tally) => tally.isGuarded === isGuarded).map(lostOf),
+    ),
+  );
+
+function rowOf(server: string, reports: readonly Report[]): string {
+  const [{library, replicas} = {library: '', replicas: ''}] = reports;
+  const longestMs = Math.max(...reports.map((report) => report.longestMs));
+  const cells = [
+    server,
+    library,
+    replicas,
+    reports.length,
+    `${sumOf(reports, (report) => report.secondHolders)} of ${sumOf(reports, ({kept}) => kept)}`,
+    sumOf(reports, ({staleTokens}) => staleTokens),
+    `${(longestMs / 1000).toFixed(1)} s`,
+    mostLost(reports, false),
+    mostLost(reports, true),
+  ];
+  return `| ${cells.join(' | ')} |\n`;
+}
+
+process.stdout.write(
+  '| server | client | `replicas` | failovers | second holders | tokens that do not grow | longest time without a new lock | most writes that a counter has lost | the same with `guard` |\n' +
+    '| --- | --- | --- | --- | --- | --- | --- | --- | --- |\n',
+);
+for (const spec of SERVERS) {
+  const {name} = await installed(spec);
+  const [server = name] = name.split(',');
+  const env = {...process.env, TEST_REDIS: spec};
+  const child = spawn(process.execPath, [WORKER, count, size], {
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const [output] = await Promise.all([text(child.stdout), once(child, 'exit')]);
+  const reports = output
+    .split('\n')
+    .filter((line) => line !== '')
+    .map((line) => JSON.parse(line) as Report);
+  const keys = new Set(reports.map(({library, replicas}) => `${library} ${replicas}`));
+  for (const key of keys) {
+    const row = reports.filter(({library, replicas}) => `${library} ${replicas}` === key);
+    process.stdout.write(rowOf(server, row));
+  }
+}

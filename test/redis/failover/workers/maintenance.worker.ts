@@ -1,0 +1,113 @@
+// An application that lives through maintenance. It holds a lock on each shard, and follows the
+// orders of the test. A check that fails ends the process with its error.
+import type {Lock, Locker} from 'holdfast';
+import assert from 'node:assert/strict';
+import {once} from 'node:events';
+
+import {loadHoldfast} from '../../../support/built-package.js';
+import {libraries} from '../../../support/clients/clients.js';
+import {nodeRedisPackages} from '../../../support/clients/packages.js';
+import type {Place} from '../../../support/clients/place.js';
+import {newName} from '../../../support/names.js';
+import {at} from '../../../support/nodes.js';
+import {treatUnexpectedAsUnhandled} from '../../../support/unhandled-rejections.js';
+import {until} from '../../../support/until.js';
+import {reuseClasses} from '../../connections/support/reuse-classes.js';
+
+export interface Setup {
+  /** The title of a client package, such as `redis 6`. */
+  readonly library: string;
+  readonly replicas: number;
+  readonly place: Place;
+}
+
+export type Use = 'ask once' | 'wait for locks';
+export type Order = Use | 'finish';
+
+/** With this TTL, locks survive a planned failover, and connections are idle between renewals. */
+const TTL_MS = 30_000;
+
+/** In a Cluster with three shards, each of these hash tags belongs to another shard. */
+const HASH_TAGS = ['{a}', '{b}', '{c}'];
+
+const {library, replicas, place} = JSON.parse(at(process.argv, 2)) as Setup;
+const holdfast = await loadHoldfast();
+
+async function connect(): Promise<{readonly locker: Locker; close(): Promise<void>}> {
+  const opened = await libraries.find(({name}) => name === library)?.open(place);
+  assert.ok(opened, `There is no client library ${library}`);
+  const locker = new holdfast.Locker(opened.client, {replicas, ttlMs: TTL_MS});
+  return {
+    locker,
+    async close() {
+      await locker.close();
+      await opened.close();
+    },
+  };
+}
+
+async function useLocks(locker: Locker, use: Use): Promise<void> {
+  for (const tag of HASH_TAGS) {
+    const name = newName(tag);
+    const lock = await (use === 'ask once' ? locker.tryAcquire(name) : locker.acquire(name));
+    assert.ok(lock, 'A free lock was refused');
+    assert.ok(await lock.release(), 'A new lock was lost');
+  }
+}
+
+async function untilRenewed(lock: Lock): Promise<void> {
+  let leastMs = Infinity;
+  await until(() => {
+    leastMs = Math.min(leastMs, lock.remainingMs);
+    return lock.remainingMs > leastMs || !lock.isHeld;
+  }, TTL_MS);
+  lock.assertHeld();
+}
+
+/** Lets a locker wait for a held lock, releases that lock, and resolves to the waiter's lock. */
+async function passOn(name: string, lock: Lock, waiter: Locker): Promise<Lock> {
+  const waiting = waiter.acquire(name);
+  await until(async () => (await waiter.inspect(name)).waiters === 1, TTL_MS);
+  assert.ok(await lock.release(), 'A held lock was lost');
+  const next = await waiting;
+  assert.ok(next.fence > lock.fence, 'The fencing token has not grown');
+  return next;
+}
+
+async function nextOrder(): Promise<Order> {
+  process.send?.('ready');
+  const [order] = (await once(process, 'message')) as [Order];
+  return order;
+}
+
+treatUnexpectedAsUnhandled();
+const nodeRedis = nodeRedisPackages.find(({title}) => title === library);
+if (nodeRedis !== undefined) reuseClasses(nodeRedis);
+
+// The rival has its own client, which is idle during the maintenance, because the renewals of the
+// holder would repair a shared connection before the rival needs it.
+const holder = await connect();
+const rival = await connect();
+const held = new Map<string, Lock>();
+for (const tag of HASH_TAGS) {
+  const name = newName(tag);
+  // Both lockers use each shard, so that the maintenance finds their connections open.
+  held.set(name, await passOn(name, await rival.locker.acquire(name), holder.locker));
+}
+
+for (let order = await nextOrder(); order !== 'finish'; order = await nextOrder()) {
+  await useLocks(rival.locker, order);
+  await useLocks(holder.locker, order);
+}
+
+await Promise.all([...held.values()].map((lock) => untilRenewed(lock)));
+for (const [name, lock] of held) {
+  assert.equal(await rival.locker.tryAcquire(name), undefined, 'A lock has two holders');
+  const ofRival = await passOn(name, lock, rival.locker);
+  const ofHolder = await passOn(name, ofRival, holder.locker);
+  await ofHolder.release();
+}
+
+await holder.close();
+await rival.close();
+process.send?.('closed');
