@@ -7,10 +7,14 @@
 /** Pairs of a pattern and its advice. The first pattern that matches counts. */
 type Advice = readonly (readonly [RegExp, string])[];
 
+const FOR_LATE_REPLY = 'Choose a longer TTL, or find out why Redis is slow';
+const FOR_NO_REPLY =
+  'Check that Redis is reachable, and that the timeout leaves it enough time to reply';
+
 /** By what has failed. The command line prints this advice too, so it names no option. */
 const FOR_FAILURES: Advice = [
   [/^The nodes have different owners/, 'Several callers have asked at the same time, so try again'],
-  [/^The nodes replied too late/, 'Choose a longer TTL, or find out why Redis is slow'],
+  [/^The nodes replied too late/, FOR_LATE_REPLY],
   [
     /the client is closed$/m,
     'Close the client only after `locker.close()`, and let it reconnect when its connection breaks',
@@ -21,10 +25,7 @@ const FOR_FAILURES: Advice = [
     /\b(?:ECONN[A-Z]+|ENOTFOUND|EAI_AGAIN|E(?:HOST|NET)UNREACH|ETIMEDOUT)\b|no master of the/,
     'Check the address of Redis, and that Redis is running',
   ],
-  [
-    /: no reply|connection (?:is closed|does not reply)/i,
-    'Check that Redis is reachable, and that the timeout leaves it enough time to reply',
-  ],
+  [/: no reply|connection (?:is closed|does not reply)/i, FOR_NO_REPLY],
 ];
 
 /** By the description of the holder. */
@@ -52,3 +53,10 @@ export const adviceForFailure = (what: string, errors: readonly Error[]): string
 
 /** Returns what to append to the message of a caller that has waited for this holder in vain. */
 export const adviceForHolder = (holder: string): string => adviceFor(holder, FOR_HOLDERS);
+
+/** Replaces the advice for a late or missing reply, if the message ends with such advice. */
+export function withAdviceForBlock(message: string, blockedMs: number): string {
+  const advice = [FOR_LATE_REPLY, FOR_NO_REPLY].find((each) => message.endsWith(each));
+  if (advice === undefined) return message;
+  return `${message.slice(0, -advice.length)}During this call, the event loop was blocked, or the process stopped, for ${Math.round(blockedMs)} ms. Split up the work that blocks, or choose a longer timeout`;
+}

@@ -1,3 +1,5 @@
+import {Blocks} from './blocks.js';
+
 /**
  * The two clocks of a machine, in milliseconds. Neither is ever compared with the clock of a
  * server.
@@ -74,6 +76,7 @@ export class Clock {
   #aheadMs: number;
   /** How late timers have been recently, in milliseconds; 0 when that is too little to matter. */
   lagMs = 0;
+  readonly blocks: Blocks = new Blocks();
 
   constructor(clocks: Clocks = clocksOfProcess()) {
     this.#clocks = clocks;
