@@ -11,6 +11,9 @@ export interface TermSection {
   end(): void;
 }
 
+/** What has held up the renewals of a lock. */
+export type CauseOfDelay = 'event loop' | 'redis';
+
 export interface TermHost<Lock> {
   /** Aborts when the locker begins to close. */
   readonly closing: AbortSignal;
@@ -19,4 +22,9 @@ export interface TermHost<Lock> {
    * and the default time limit of `close` does not apply.
    */
   beginSection(lock: Lock, hasOwnTimeLimit: boolean): TermSection;
+  /**
+   * Returns why a lock has expired or is about to, or undefined if the lock was lost in another
+   * way. A locker of version 0.3.0 or earlier lacks this method.
+   */
+  causeOfDelay?(lock: Lock): CauseOfDelay | undefined;
 }

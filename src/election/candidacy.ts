@@ -8,13 +8,14 @@ import {newController} from '../common/runtime.js';
  * and the first reason counts.
  */
 export class Candidacy {
-  readonly #election: string;
+  /** The name of the election. */
+  readonly election: string;
   readonly #controller = newController();
   readonly #stopListening: readonly (() => void)[];
 
   /** The candidacy also ends when one of the signals in `campaign` aborts. */
   constructor(election: string, campaign: readonly AbortSignal[]) {
-    this.#election = election;
+    this.election = election;
     this.#stopListening = campaign.map((signal) =>
       onAbort(signal, () => this.end('stopped', signal.reason)),
     );
@@ -31,7 +32,7 @@ export class Candidacy {
     if (this.signal.aborted) return;
     for (const stop of this.#stopListening) stop();
     const options = cause === undefined ? undefined : {cause};
-    const reason = new LeadershipEndedError(this.#election, ending, options);
+    const reason = new LeadershipEndedError(this.election, ending, options);
     outsideSections(() => this.#controller.abort(reason));
   }
 }
