@@ -12,6 +12,7 @@ import {keyOf} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
+import {callsOf} from '../support/stats.js';
 import {until} from '../support/until.js';
 
 const HOUR_MS = 3_600_000;
@@ -180,6 +181,33 @@ describe('a key of the application beside a lock', () => {
       expect(await redis.pttl(key)).to.equal(-1);
     });
   }
+
+  it('is not read whole by a waiter if it ends in :queue, and is huge', async () => {
+    const name = newName();
+    const key = `{${keyOf(name)}}:queue`;
+    await redis.hset(key, ...Array.from({length: 4000}, (_, index) => index));
+    await redis.pexpire(key, HOUR_MS);
+    await redis.set(keyOf(name), 'holder', 'PX', 60_000);
+    await redis.config('RESETSTAT');
+    const stop = new AbortController();
+
+    const waiting = rejectionOf(other.acquire(name, {signal: stop.signal}));
+    await until(async () => (await callsOf(redis, 'hget'))[0] !== 0);
+    const reads = await callsOf(redis, 'hgetall');
+    stop.abort();
+    await waiting;
+
+    expect(reads).to.deep.equal([0]);
+  });
+
+  it('is named to a reader that joins, if it has replaced the fencing counter', async () => {
+    const name = newName();
+    const key = `{${keyOf(name)}}:fence`;
+    await using _first = await locker.acquire(name, {mode: 'shared'});
+    await redis.multi().del(key).rpush(key, 'ann').exec();
+
+    expect(String(await rejectionOf(other.acquire(name, {mode: 'shared'})))).to.include(key);
+  });
 
   it('does not fail `list` if it has replaced the readers of a shared lock', async () => {
     const name = newName();

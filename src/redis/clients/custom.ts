@@ -3,7 +3,7 @@ import {propertyOf} from './shared/duck-typing.js';
 
 /**
  * Returns the adapter for a client that the application has written. Such a client may have further
- * methods, such as `replace` for a cache, which must not be taken for those of an `AdaptedClient`.
+ * methods, such as `replace` for a cache, which must not pass for methods of an `AdaptedClient`.
  */
 export function fromCustom(client: RedisClient): AdaptedClient {
   const adapter: AdaptedClient = {
