@@ -1,0 +1,109 @@
+import {expect} from 'chai';
+import {Locker} from 'holdfast';
+import {Redis} from 'ioredis';
+import {Agent, get} from 'node:http';
+
+import {at} from '../support/nodes.js';
+import {codeBlocks} from '../support/pages/code-blocks.js';
+import {environmentOf, installedCopyOf, transpilePages} from '../support/pages/compiled-pages.js';
+import {section} from '../support/pages/pages.js';
+import {isListening, Programs} from '../support/pages/programs.js';
+import {freePort} from '../support/servers/free-port.js';
+import {startRedis} from '../support/servers/start-redis.js';
+import {until} from '../support/until.js';
+
+const PAGE = 'docs/production.md';
+
+describe('a Redis that is killed, and restarted at once', () => {
+  const NAMES = Array.from({length: 20}, (_, index) => `job:${index}`);
+
+  /** Returns how many locks get a second holder. */
+  async function doublyHeld(args: readonly string[]): Promise<number> {
+    await using server = await startRedis({args});
+    const redis = new Redis(server.url).on('error', () => {});
+    try {
+      await using holder = new Locker(redis, {ttlMs: 600_000});
+      for (const name of NAMES) await holder.acquire(name);
+
+      await server.kill();
+      await server.restart({keepData: true});
+      await redis.ping();
+
+      await using rival = new Locker(redis);
+      const locks = await Promise.all(NAMES.map((name) => rival.tryAcquire(name)));
+      return locks.filter((lock) => lock !== undefined).length;
+    } finally {
+      redis.disconnect();
+    }
+  }
+
+  it('grants no held lock with the arguments that Production gives', async () => {
+    const [, args = ''] =
+      /docker run[^`]* redis \\([^`]*)```/.exec(section(PAGE, '## The server')) ?? [];
+
+    expect(await doublyHeld(args.trim().split(/\s+/))).to.equal(0);
+  });
+
+  it('grants every held lock again with the default snapshots', async () => {
+    expect(await doublyHeld(['--save', '60', '10000'])).to.equal(NAMES.length);
+  });
+});
+
+describe('the shutdown that Production shows', () => {
+  const CONNECTIONS = 4;
+
+  /** What the recipe leaves to its reader. The first requests last until SIGTERM has come. */
+  const SERVICE = `
+    import {Locker} from 'holdfast';
+    import {Redis} from 'ioredis';
+    const redis = new Redis();
+    const locker = new Locker(redis);
+    const terminated = once(process, 'SIGTERM');
+    async function route(_, response) {
+      console.log('request');
+      await locker.using('account', () => terminated);
+      response.end();
+    }`;
+
+  it('cuts off no request on keep-alive connections, and serves at most one more on each', async () => {
+    await using server = await startRedis();
+    const port = await freePort();
+    const recipe = at(
+      codeBlocks.filter(({place, code}) => place.startsWith(PAGE) && code.includes('shutDown')),
+      0,
+    );
+    const code =
+      SERVICE +
+      recipe.code.replace('/* your routes */', 'route').replace('3000', `${port}, '127.0.0.1'`);
+    const folder = await transpilePages('shutdown', [{...recipe, file: 'service.ts', code}]);
+    const programs = new Programs(await installedCopyOf(folder), environmentOf([server]));
+    try {
+      const service = programs.run('service');
+      await until(() => isListening(port), 20_000);
+      const clients = Array.from({length: CONNECTIONS}, () => requestUntilError(port));
+      await until(() => service.lines.length === CONNECTIONS, 20_000);
+
+      service.child.kill('SIGTERM');
+
+      for (const error of await Promise.all(clients))
+        expect(error).to.include({code: 'ECONNREFUSED'});
+      expect(await service.exit).to.equal(0);
+      expect(service.lines.length).to.be.at.most(2 * CONNECTIONS);
+    } finally {
+      programs.killAll();
+    }
+  });
+});
+
+/** Sends one request after another on a kept connection, as a load balancer does. */
+function requestUntilError(port: number): Promise<Error> {
+  const agent = new Agent({keepAlive: true, maxSockets: 1});
+  return new Promise((resolve) => {
+    const request = (): unknown =>
+      get({host: '127.0.0.1', port, agent}, (reply) => reply.resume().on('end', request)).on(
+        'error',
+        resolve,
+      );
+    request();
+  });
+}
