@@ -24,6 +24,15 @@ export const README = 'README.md';
 export const COMPARISON = 'docs/comparison.md';
 const CHART = 'docs/comparison.svg';
 
+/** The headlines that the README repeats. */
+const IN_README = [
+  'HTTP server, a lock for each request',
+  'HTTP server, each lock held for 1 ms',
+  'one free lock, Redis on the same machine',
+  '16 processes, 1 task each: turns',
+  '16 processes, 1 task each: longest wait',
+];
+
 /** A figure that reaches this share of the best one counts as equally good. */
 const NOISE = 0.95;
 
@@ -111,29 +120,15 @@ function withDefaultClients(line: PublishedLine): PublishedLine {
   return {...line, label: 'the same with default clients', medians: Object.fromEntries(medians)};
 }
 
-/** Returns the few sentences that the README has about speed. */
+/** Returns the small table of the README. */
 function summaryOf(headlines: readonly PublishedLine[]): string {
-  const lineOf = (headline: string): PublishedLine => {
+  const body = IN_README.map((headline) => {
     const line = headlines.find((each) => each.headline === headline);
     if (line === undefined) throw new Error(`Expected a line with the headline "${headline}"`);
-    return line;
-  };
-  const verdict = (headline: string): string => verdictOf(lineOf(headline));
-  const longestWait = (...libraries: readonly string[]): string =>
-    numberText(bestOf(lineOf('16 processes, 1 task each: longest wait'), ...libraries) ?? 0);
-
-  const server = lineOf('HTTP server, a lock for each request');
-
-  return oneLine(`These ratios compare holdfast with the fastest other library. In an HTTP server that
-    acquires a lock for each request, holdfast is ${verdictOf(withDefaultClients(server))} with
-    default clients, and ${verdictOf(server)} if the others use auto-pipelining. If each request
-    holds its lock for 1 ms, holdfast is ${verdict('HTTP server, each lock held for 1 ms')}.
-    For a single free lock on a local Redis, holdfast is
-    ${verdict('one free lock, Redis on the same machine')}.
-    When 16 processes compete for one lock, holdfast is
-    ${verdict('16 processes, 1 task each: turns')}, and its longest wait is
-    ${longestWait('holdfast')} ms. With the other libraries at their fastest settings, that wait is
-    ${longestWait(...LOCK_LIBRARIES.slice(1))} ms or more.`);
+    const figures = [bestOf(line, 'holdfast'), bestOf(line, ...ALL_LIBRARIES.slice(1))];
+    return [headline].concat(figures.map((figure = 0) => `${numberText(figure)} ${line.unit}`));
+  });
+  return tableOf(['holdfast', 'best other library'], body);
 }
 
 /** Says what the proxy really adds, which is more than its timers are set to. */

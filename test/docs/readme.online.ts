@@ -1,0 +1,26 @@
+import {expect} from 'chai';
+
+import {at} from '../support/nodes.js';
+import {codeBlocks, printedBy} from '../support/pages/code-blocks.js';
+import {prose} from '../support/pages/pages.js';
+import {Project} from '../support/project.js';
+import {startRedis} from '../support/servers/start-redis.js';
+
+describe("README's first example", () => {
+  it('runs from the tarball with the command that README gives', async () => {
+    await using server = await startRedis();
+    await using project = await Project.create();
+    const example = at(codeBlocks, 0);
+    const [, file = '', command = ''] =
+      /Save the example as `(.+?)`.*? run `(.+?)`/.exec(prose('README.md')) ?? [];
+    // Otherwise the example would use the developer's own Redis.
+    expect(example.code).to.include('new Redis()');
+    await project.write({
+      [file]: example.code.replace('new Redis()', `new Redis('${server.url}')`),
+    });
+
+    const printed = await project.run('sh', ['-c', command], {npm_config_yes: 'true'});
+
+    expect([printed]).to.deep.equal(printedBy(example));
+  }).timeout(120_000);
+});
