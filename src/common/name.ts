@@ -1,5 +1,8 @@
 // The rules for every name that becomes a part of a Redis key: the name of a lock, a semaphore, an
 // election or a rate limit, and the prefix of a locker.
+//
+// A lone surrogate, such as half an emoji, is accepted, and is sent as U+FFFD. So two names that are
+// cut in the middle of different emojis can have the same keys.
 
 import {rangeError, typeError} from './check.js';
 import {warnOnce} from './runtime.js';

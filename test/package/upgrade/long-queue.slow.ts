@@ -7,7 +7,7 @@ import {until} from '../../support/until.js';
 import {IN_ORDER, serveLongQueue} from '../../acquire/support/long-queue.js';
 import {built, releases} from './support/releases.js';
 
-/** The permissions that the manuals of 1c6a742 and 64f6293 name. */
+/** The permissions that users of early builds of 0.1.0 have granted, which must stay enough. */
 const PERMISSIONS =
   'resetkeys resetchannels -@all +@connection -@admin -@dangerous ~lock:* ~{lock:* ~holdfast:process:* &holdfast:* +eval +evalsha +get +set +del +exists +mget +pttl +pexpire +incrby +time +hget +hset +hsetnx +hmget +hincrby +hdel +hgetall +hlen +zadd +zcount +zscore +zrange +zrangebyscore +zrem +zremrangebyscore +publish +subscribe +unsubscribe +scan +info';
 

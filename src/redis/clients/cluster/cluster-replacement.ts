@@ -10,6 +10,10 @@
 // Each master finds its dead connection by itself, so the first call to a master that the locker
 // has never used takes half a second for that. While one connection is dead, a failover or a
 // broken connection at another master can delay a call by a second.
+//
+// If all connections die silently, calls are served again within about a second, with 3 masters as
+// with 12. That costs about two new connections for each master, of which one is a check that closes
+// at once. `npm run cluster-recovery` measures both.
 
 import {messageOf} from '../../../common/message-of.js';
 import {within} from '../../../common/within.js';

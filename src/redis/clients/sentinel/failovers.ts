@@ -13,6 +13,9 @@
 // From the first of these messages the client is "leaving" the old master, for at most FAILOVER_MS.
 // It is "behind" until it is ready on the new master, without a limit, because a master that hangs
 // can wake up at any time. failover.ts decides which master the client is on.
+//
+// A locker that is created just after a failover has missed these messages. Still, not every new
+// locker asks a sentinel for the master, because an outdated answer would cause second holders too.
 import {unref} from '../../../common/runtime.js';
 import {unlessSilent} from '../../../common/unless-silent.js';
 import {within} from '../../../common/within.js';
