@@ -19,6 +19,9 @@
 // The verdict can be late at both ends. If a server answers logins but no script, as with paused
 // writes, the first call of an outage takes up to two seconds. When Sentinel replaces a master that
 // hangs, `ifUnavailable` can go on running for up to a second.
+//
+// A distant server can count as down while we open a connection of our own: above a round trip of
+// 450 ms, or of 400 ms just after the application's client has recovered from a dead connection.
 
 import {inBackground} from '../../../common/background.js';
 import {isError} from '../../../common/is-error.js';
