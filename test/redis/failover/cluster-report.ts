@@ -1,5 +1,6 @@
 // Measures how a locker recovers from dead connections on Clusters of 3 and of 12 masters, and prints
-// the figures of docs/cluster.md. The arguments are the titles of clients, such as `ioredis 6`.
+// the figures that cluster-replacement.ts quotes. The arguments are the titles of clients, such as
+// `ioredis 6`.
 import type {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 import {setTimeout as pass} from 'node:timers/promises';
