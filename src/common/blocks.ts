@@ -1,11 +1,18 @@
 // Remembers when the event loop was blocked, so that an error does not blame Redis for the lost
 // time. A block shows as a callback that comes late, so a stopped process looks the same, and the
-// part of a block before the callback was due stays unknown. Only messages may depend on this file.
+// part of a block before the callback was due stays unknown. This knowledge only explains a
+// failure, and never decides whether a call fails.
 
 /** A healthy event loop can be this late. */
 const MIN_BLOCK_MS = 20;
 
 const MAX_BLOCKS = 64;
+
+/** If Redis has had this long to reply beside a block, the block is not the only cause. */
+const AMPLE_MS = 1000;
+
+/** What has held a request up. */
+export type CauseOfDelay = 'event loop' | 'redis' | 'either';
 
 interface Block {
   readonly from: number;
@@ -26,15 +33,24 @@ export class Blocks {
     this.#all = [...earlier, {from, until: now}].slice(-MAX_BLOCKS);
   }
 
-  /** Returns for how long the event loop has been blocked after the time `since`. */
-  msSince(since: number): number {
-    let ms = 0;
-    for (const {from, until} of this.#all) ms += Math.max(0, until - Math.max(from, since));
-    return ms;
+  /**
+   * Returns the length of the block that alone explains why a request has got no reply from `since`
+   * until `now`, or undefined if there is no such block.
+   */
+  decisiveMs(since: number, now: number): number | undefined {
+    const longestMs = Math.max(0, ...this.#lengthsSince(since));
+    const restMs = now - since - longestMs;
+    return restMs < Math.min(longestMs, AMPLE_MS) ? longestMs : undefined;
   }
 
-  /** Whether blocks have taken more than half of the time from `since` until `now`. */
-  tookMostOf(since: number, now: number): boolean {
-    return this.msSince(since) > (now - since) / 2;
+  causeOfDelay(since: number, now: number): CauseOfDelay {
+    if (this.decisiveMs(since, now) !== undefined) return 'event loop';
+    // Many blocks prove nothing, because a healthy Redis can often reply between them.
+    const totalMs = this.#lengthsSince(since).reduce((sum, ms) => sum + ms, 0);
+    return totalMs > (now - since) / 2 ? 'either' : 'redis';
+  }
+
+  #lengthsSince(since: number): number[] {
+    return this.#all.map(({from, until}) => Math.max(0, until - Math.max(from, since)));
   }
 }

@@ -2,6 +2,8 @@
 // in order. A bundler can give the election and the locker different copies of holdfast, so the
 // key is a global symbol, and the shape must stay the same in later versions.
 
+import type {CauseOfDelay} from './blocks.js';
+
 export const TERM_HOST: unique symbol = Symbol.for('holdfast.termHost');
 
 /** A term as one of the running sections of its locker. */
@@ -10,9 +12,6 @@ export interface TermSection {
   enter<T>(work: () => T): T;
   end(): void;
 }
-
-/** What has held up the renewals of a lock. */
-export type CauseOfDelay = 'event loop' | 'redis';
 
 export interface TermHost<Lock> {
   /** Aborts when the locker begins to close. */

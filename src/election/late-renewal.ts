@@ -4,32 +4,31 @@
 
 import {nameInError} from '../common/printable.js';
 import {warnOnce} from '../common/runtime.js';
-import type {CauseOfDelay} from '../common/term-host.js';
+import type {CauseOfDelay} from '../common/blocks.js';
 import type {ElectionSettings} from './options.js';
 
-const BLOCKED = 'the event loop was blocked, or the process stopped';
+const CAUSES: Readonly<Record<CauseOfDelay, string>> = {
+  'event loop': 'the event loop was blocked, or the process stopped',
+  redis: 'Redis did not confirm the renewals. Check that Redis is reachable and replies quickly',
+  either: 'either Redis was slow or down, or the event loop was blocked',
+};
 
-/** Warns once for each election and cause. `cause` is undefined if the locker cannot tell. */
+/** Warns once for each election and cause. */
 export function warnOfLateRenewal(
   election: string,
-  cause: CauseOfDelay | undefined,
+  cause: CauseOfDelay,
   settings: ElectionSettings,
 ): void {
   warnOnce(
-    `A term of the election ${nameInError(election)} has ended, because its lock was not renewed in time: ${explain(cause, settings)}`,
+    `A term of the election ${nameInError(election)} has ended, because its lock was not renewed in time: ${CAUSES[cause]}. ${adviceFor(cause, settings)}`,
     'HOLDFAST_TERM',
   );
 }
 
-function explain(cause: CauseOfDelay | undefined, {ttlMs, keepAlive}: ElectionSettings): string {
-  const longerTtl = `a \`ttlMs\` above ${ttlMs}`;
-  if (cause === undefined) {
-    return `either Redis was slow, or ${BLOCKED}. Give the election ${longerTtl}`;
-  }
-  if (cause === 'redis') {
-    return `Redis did not confirm the renewals. Check that Redis is reachable and replies quickly, or give the election ${longerTtl}`;
-  }
-  return keepAlive === 'worker'
-    ? `${BLOCKED}, and the worker thread did not renew the lock either. Raise the locker's \`stallMs\`, or give the election ${longerTtl}`
-    : `${BLOCKED}. Give the election \`keepAlive: "worker"\`, or ${longerTtl}`;
+function adviceFor(cause: CauseOfDelay, {ttlMs, keepAlive}: ElectionSettings): string {
+  const forAnyDelay = `A term survives longer delays with a \`ttlMs\` above ${ttlMs}`;
+  if (cause === 'redis') return forAnyDelay;
+  const option =
+    keepAlive === 'worker' ? 'a higher `stallMs` of the locker' : '`keepAlive: "worker"`';
+  return `${forAnyDelay}, and longer blocks with ${option}`;
 }

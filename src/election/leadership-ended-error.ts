@@ -38,8 +38,8 @@ export class LeadershipEndedError extends HoldfastError {
 }
 
 function describeCause(cause: unknown): string {
-  // The advice of this error is for a call that comes too late. Closing the locker is the right way
-  // to stop a leader.
+  // The advice of a `LockerClosedError` is for a call that comes too late. But closing the locker is
+  // the right way to stop a leader.
   if (cause instanceof LockerClosedError) return ' (The locker is closed)';
   return cause instanceof Error ? ` (${cause.message})` : '';
 }

@@ -32,8 +32,8 @@ export interface Circumstances {
   readonly isPastMaxHold: boolean;
   /** By how much the wall clock has jumped forwards since the last extension. */
   readonly suspendedMs: number;
-  /** For how long the event loop was blocked, if blocks have held up the renewals. */
-  readonly blockedMs: number | undefined;
+  /** For how long the event loop has just been blocked. */
+  readonly blockedMs: number;
 }
 
 /** Returns the most likely reason why the deadline of a lock has passed. */
@@ -41,14 +41,17 @@ export function whyExpired(
   {maxHoldMs, keepAlive, timing}: Request,
   {isPastMaxHold, suspendedMs, blockedMs}: Circumstances,
 ): string {
+  // Small corrections of the clock and short blocks are usual, and cost no lock.
+  const harmlessMs = timing.ttlMs / 4;
+
   if (isPastMaxHold)
     return `it was held for ${maxHoldMs} ms. Find out why the work takes so long, or raise \`maxHoldMs\``;
-  if (suspendedMs > timing.harmlessDelayMs) {
+  if (suspendedMs > harmlessMs) {
     return `the machine was suspended, or its clock set forwards, for ${Math.round(suspendedMs)} ms. Hold no lock while the machine can be suspended, such as between the requests of a serverless function`;
   }
   if (keepAlive === false)
     return 'its TTL was over before it was extended or released. Call `lock.extend()` in time, raise `ttlMs`, or remove `keepAlive: false`';
-  if (blockedMs !== undefined) {
+  if (blockedMs > harmlessMs) {
     const advice =
       keepAlive === 'worker'
         ? 'the worker thread did not renew the lock either: check `stallMs` and the warnings of the process'

@@ -46,11 +46,11 @@ describe('a term that ends', () => {
     await clock.advance(3000);
   }
 
-  async function block(ms: number): Promise<void> {
+  async function block(ms: number, thenMs = 2000): Promise<void> {
     machine.freeze();
     await clock.advance(ms);
     machine.thaw();
-    await clock.advance(2000);
+    await clock.advance(thenMs);
   }
 
   const endings = () => reasons.map(({ending}) => ending);
@@ -69,7 +69,7 @@ describe('a term that ends', () => {
       expect(warnings.messages).to.have.lengthOf(1);
       expect(warnings.messages[0])
         .to.include(name)
-        .and.match(/event loop was blocked.*`keepAlive: "worker"`.*`ttlMs` above 10000/)
+        .and.match(/event loop was blocked.*`ttlMs` above 10000.*`keepAlive: "worker"`/)
         .and.not.include('Redis');
       expect(reports).to.deep.equal([]);
     });
@@ -87,6 +87,15 @@ describe('a term that ends', () => {
     expect(warnings.messages[0]).to.include('Check that Redis').and.not.include('event loop');
   });
 
+  it('gets a warning with both causes if Redis is silent between many short blocks', async () => {
+    await lead();
+
+    redis.pause();
+    for (let count = 0; count < 20; count += 1) await block(300, 1);
+
+    expect(warnings.messages.join()).to.include('either Redis was slow or down');
+  });
+
   it("gets a warning with both causes if the locker is the application's own object", async () => {
     await lead({
       acquire: locker.acquire.bind(locker),
@@ -96,7 +105,7 @@ describe('a term that ends', () => {
 
     await block(4000);
 
-    expect(warnings.messages.join()).to.include('either Redis was slow, or the event loop');
+    expect(warnings.messages.join()).to.include('either Redis was slow or down, or the event loop');
   });
 
   it('because its lock is released by force gets no warning', async () => {

@@ -74,11 +74,24 @@ describe('a caller whose event loop was blocked', () => {
     expect(String(await clock.until(failing))).to.match(/loop was blocked, .* for 3000 ms/);
   });
 
-  it('is told so if several short blocks have cost its lock', async () => {
+  it('is told so if a long block and then a short one have cost its lock', async () => {
     const lock = await clock.until(machine.run(() => locker.acquire('a')));
 
-    for (let count = 0; count < 4; count += 1) await block(2300);
+    await block(7200);
+    await block(500);
 
     expect(String(lock.signal.reason)).to.include('the event loop was blocked');
+  });
+
+  it('is told to check Redis if Redis is silent between many short blocks', async () => {
+    const lock = await clock.until(machine.run(() => locker.acquire('a')));
+    redis.pause();
+    const failing = rejectionOf(machine.run(() => locker.acquire('b')));
+
+    for (let count = 0; count < 35; count += 1) await block(300);
+
+    expect(String(await failing)).to.include('Check that Redis');
+    expect(String(lock.signal.reason)).to.include('Check that Redis');
+    expect(lock.signal.reason.cause).to.be.an.instanceOf(QuorumError);
   });
 });

@@ -1,0 +1,25 @@
+import {expect} from 'chai';
+import {Locker} from 'holdfast';
+import {LeaderElection} from 'holdfast/election';
+
+import {block} from '../support/block.js';
+import {newName} from '../support/names.js';
+import {oneNode} from '../support/topologies.js';
+import {until} from '../support/until.js';
+import {Warnings} from '../support/warning.js';
+
+describe('a leader that blocks its event loop for longer than its worker thread renews', () => {
+  it('gets a warning that names `stallMs`', async () => {
+    using warnings = new Warnings('HOLDFAST_TERM');
+    await using locker = new Locker((await oneNode.get()).connect(), {stallMs: 200});
+    const election = new LeaderElection(locker, newName(), {ttlMs: 1000, keepAlive: 'worker'});
+
+    for await (const term of election.terms()) {
+      while (!term.signal.aborted) block(100);
+      break;
+    }
+
+    await until(() => warnings.messages.length > 0);
+    expect(warnings.messages[0]).to.match(/event loop was blocked.*a higher `stallMs`/);
+  });
+});
