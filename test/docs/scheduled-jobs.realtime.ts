@@ -12,6 +12,7 @@ import {until} from '../support/until.js';
 import {codeBlocks, type CodeBlock} from '../support/pages/code-blocks.js';
 import {environmentOf, installedCopyOf, transpilePages} from '../support/pages/compiled-pages.js';
 import {Programs, type Program} from '../support/pages/programs.js';
+import {expectOneAtATime} from './examples/support/runs.js';
 
 const PATIENCE_MS = 20_000;
 
@@ -26,7 +27,10 @@ const withTimeOfTest = (block: CodeBlock): CodeBlock => ({
       'new Locker(redis)',
       "new Locker(redis, {ttlMs: Number(process.env['TTL_MS'] ?? 10_000)})",
     )
-    .replace('new Date()', "new Date('2030-01-01')")
+    .replace(
+      'new Date()',
+      "new Date(new URL(import.meta.url).searchParams.get('day') ?? '2030-01-01')",
+    )
     .replace(/(?<=CHECK_EVERY_MS = )[\d_]+/, '50'),
 });
 
@@ -104,6 +108,32 @@ describe('the recipes for scheduled jobs', () => {
     expect(await redis.ttl('lock:report:2030-01-01')).to.be.above(86_400);
   });
 
+  it("begin no daily report while yesterday's report is still being written", async () => {
+    await using one = new Locker(redis);
+    await using other = new Locker(redis);
+    const runs: string[] = [];
+    const end = new Deferred<void>();
+    async function attempt(locker: Locker, day: string, work?: Promise<void>): Promise<void> {
+      const {writeReportIfDue} = (await import(`${folder}daily.js?day=${day}`)) as {
+        writeReportIfDue: WriteReportIfDue;
+      };
+      await writeReportIfDue(locker, async () => {
+        runs.push(day);
+        await work;
+        runs.push('end');
+      });
+    }
+
+    const late = attempt(one, '2030-01-01', end.promise);
+    await until(() => runs.length === 1);
+    await attempt(other, '2030-01-02');
+    end.resolve();
+    await late;
+    await attempt(other, '2030-01-02');
+
+    expect(runs).to.deep.equal(['2030-01-01', 'end', '2030-01-02', 'end']);
+  });
+
   it('run the hourly job once in each hour, although the leader changes', async () => {
     const first = programs.run('hourly', {HOUR: '1'});
     await until(() => first.lines.length === 1, PATIENCE_MS);
@@ -120,6 +150,17 @@ describe('the recipes for scheduled jobs', () => {
       [],
       ['cleaned up'],
     ]);
+  });
+
+  it("begin no hourly job while the last hour's job goes on in a leader that stops", async () => {
+    const old = programs.run('hourly', {HOUR: '1', CLEAN_UP_MS: '3000'});
+    await until(() => old.lines.length > 0, PATIENCE_MS);
+    const next = programs.run('hourly', {HOUR: '2', CLEAN_UP_MS: '0'});
+
+    await stop(old);
+    await until(() => next.lines.includes('cleaned up'), PATIENCE_MS);
+
+    expectOneAtATime([...old.lines, ...next.lines], 'clean-up');
   });
 
   it('try the hourly job again until it succeeds', async () => {

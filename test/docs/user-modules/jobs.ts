@@ -1,9 +1,26 @@
 // The module `jobs.js` of the recipes. The first FAILURES runs of a process throw.
+import {setTimeout as sleep} from 'node:timers/promises';
+
 let failuresLeft = Number(process.env['FAILURES'] ?? 0);
 
 export async function cleanUp(signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();
+  const {CLEAN_UP_MS} = process.env;
+  if (CLEAN_UP_MS !== undefined) {
+    process.stdout.write(`clean-up begins at ${new Date().toISOString()}\n`);
+    await sleep(Number(CLEAN_UP_MS));
+    process.stdout.write(`clean-up ends at ${new Date().toISOString()}\n`);
+  }
   failuresLeft -= 1;
   process.stdout.write(failuresLeft < 0 ? 'cleaned up\n' : 'failed\n');
   if (failuresLeft >= 0) throw new Error('The database is down');
+}
+
+/** Takes REPORT_MS, and says when it ends if that variable is set. */
+export async function writeReport(date: Date, signal: AbortSignal): Promise<void> {
+  process.stdout.write(`writing the report of ${date.toISOString()}\n`);
+  const {REPORT_MS} = process.env;
+  if (REPORT_MS === undefined) return;
+  await sleep(Number(REPORT_MS), undefined, {signal});
+  process.stdout.write('written\n');
 }

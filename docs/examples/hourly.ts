@@ -1,0 +1,39 @@
+// A leader that runs a job once in each hour, also if the leader changes or an attempt fails.
+import {Locker} from 'holdfast';
+import {LeaderElection} from 'holdfast/election';
+import {Redis} from 'ioredis';
+import {setTimeout as sleep} from 'node:timers/promises';
+import {cleanUp} from './jobs.js'; // your job
+
+const HOUR_MS = 3_600_000;
+const CHECK_EVERY_MS = 60_000;
+
+const redis = new Redis();
+redis.on('error', console.error);
+const locker = new Locker(redis);
+const election = new LeaderElection(locker, 'scheduler', {
+  onError: console.error,
+});
+
+async function cleanUpIfDue(signal: AbortSignal): Promise<void> {
+  const hour = Math.floor(Date.now() / HOUR_MS);
+  await locker.using(`clean-up:${hour}`, {ifBusy: 'skip', signal}, async (lock) => {
+    await cleanUp(AbortSignal.any([signal, lock.signal]));
+    // Only reached after a success: leave this hour's lock in Redis.
+    await lock.detach(2 * HOUR_MS);
+  });
+}
+
+const close = () => locker.close({waitMs: 20_000});
+process.on('SIGTERM', close).on('SIGINT', close);
+
+await election.run(async ({signal}) => {
+  while (!signal.aborted) {
+    // After a failure, the next check tries again.
+    await cleanUpIfDue(signal).catch(console.error);
+    await sleep(CHECK_EVERY_MS, undefined, {signal});
+  }
+});
+
+await close(); // Waits until the locker has finished closing.
+redis.disconnect();
