@@ -11,7 +11,7 @@ const TOKENS = {limit: 20_000, windowMs: 60_000};
 const MAX_ANSWERS = 5;
 const MAX_PROMPT_BYTES = 16_000;
 const MAX_ANSWER_TOKENS = 2000;
-const MAX_REQUEST_MS = 120_000;
+export const MAX_REQUEST_MS = 120_000;
 /** A client that asks again at this interval stays within `REQUESTS`. */
 const MAX_QUOTA_RETRY_MS = 5000;
 

@@ -1,6 +1,7 @@
 import {
   Catch,
   ConflictException,
+  Global,
   Inject,
   Module,
   ServiceUnavailableException,
@@ -28,6 +29,7 @@ function connect(): Redis {
   return redis.on('error', (error) => console.error(`Redis: ${error.message || 'no connection'}`));
 }
 
+@Global()
 @Module({
   providers: [
     {provide: Redis, useFactory: connect},
@@ -42,7 +44,7 @@ export class HoldfastModule implements OnApplicationShutdown {
     @Inject(Redis) private readonly redis: Redis,
   ) {}
 
-  /** NestJS calls this after the last response. A payment whose client has left can still run. */
+  /** On SIGTERM, main.ts has closed the locker already. A test may call only `app.close()`. */
   async onApplicationShutdown(): Promise<void> {
     await this.locker.close({waitMs: 20_000});
     this.redis.disconnect();

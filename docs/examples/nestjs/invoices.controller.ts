@@ -14,13 +14,13 @@ import {isPaid, pay} from './invoices.js';
 const ID = /^[1-9]\d{0,17}$/;
 
 // After `maxHoldMs` the lock counts as lost, so that work that hangs cannot block its invoice.
-const LOCK_OPTIONS = {timeoutMs: 10_000, maxHoldMs: 30_000};
+export const LOCK_OPTIONS = {timeoutMs: 10_000, maxHoldMs: 30_000};
 
 // A payment has its own time limit. `lock.signal` could cancel it between charge and record.
 const PAYMENT_MS = 20_000;
 
 /** A pipe runs before the method, and so before `locked` makes a name of the id. */
-const invoiceId: PipeTransform<string, string> = {
+export const invoiceId: PipeTransform<string, string> = {
   transform(id) {
     if (!ID.test(id)) throw new NotFoundException();
     return id;

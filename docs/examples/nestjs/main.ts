@@ -1,20 +1,41 @@
 import {Module} from '@nestjs/common';
 import {NestFactory} from '@nestjs/core';
+import {ScheduleModule, SchedulerRegistry} from '@nestjs/schedule';
+import {Locker} from 'holdfast';
 
+import {Database} from './database.js';
 import {HoldfastModule} from './holdfast.module.js';
-import {prepareClosingIdle} from './idle-connections.js';
 import {InvoicesController} from './invoices.controller.js';
+import {ReceiptsLeader} from './receipts.leader.js';
+import {RemindersController} from './reminders.controller.js';
+import {ReportJob} from './report.job.js';
+import {prepareStop} from './stop-server.js';
 
-@Module({imports: [HoldfastModule], controllers: [InvoicesController]})
+@Module({
+  // Import your database's module before HoldfastModule. Global modules close in reverse order.
+  imports: [HoldfastModule, ScheduleModule.forRoot()],
+  controllers: [InvoicesController, RemindersController],
+  providers: [Database, ReportJob, ReceiptsLeader],
+})
 class AppModule {}
 
 const app = await NestFactory.create(AppModule);
-// Without this call, SIGTERM ends the process at once, and skips `onApplicationShutdown`.
-app.enableShutdownHooks();
-const startClosingIdle = prepareClosingIdle(app.getHttpServer());
-// NestJS ignores repeated signals, and at the end sends the signal again to end the process.
-process.once('SIGTERM', startClosingIdle).once('SIGINT', startClosingIdle);
+const stopServer = prepareStop(app.getHttpServer());
+// This replaces `app.enableShutdownHooks()`. It comes before `listen`, which starts the election.
+const stopping = new Promise((resolve) => process.on('SIGTERM', resolve).on('SIGINT', resolve));
 
 const port = Number(process.env.PORT ?? 3000);
 await app.listen(port);
 console.log(`listening on port ${port}`);
+
+await stopping;
+// 1. Take no new work, and let running requests finish, because they may still need the locker.
+const scheduler = app.get(SchedulerRegistry);
+for (const name of scheduler.getCronJobs().keys()) scheduler.deleteCronJob(name);
+await stopServer(30_000);
+// 2. Stop the leader, and wait for a cron job, or for a payment whose client has left.
+await app.get(Locker).close({waitMs: 20_000});
+// 3. Run the shutdown hooks of all modules, which close Redis and your database.
+await app.close();
+// This also ends work that has outlasted `waitMs`, and so no longer has its lock.
+process.exit();

@@ -23,6 +23,7 @@ import {
   type Worker,
 } from './support/bullmq.js';
 import {Example} from './support/example.js';
+import {startTraffic} from './support/traffic.js';
 import {startWebServer, type WebServer} from './support/web-server.js';
 
 const PATIENCE_MS = 30_000;
@@ -106,6 +107,12 @@ describe('the example for BullMQ', function () {
 
   describe('with `npm start`', () => {
     useQueue('payments');
+
+    it('cuts no request of keep-alive clients on SIGTERM', async () => {
+      const stop = await startTraffic(await start(), {'/payments/ann': 202, '/unknown': 404});
+
+      await stop();
+    });
 
     it('ends its running jobs on SIGTERM, and leaves the waiting job to another process', async () => {
       const one = await start();

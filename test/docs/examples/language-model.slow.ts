@@ -10,6 +10,7 @@ import type {RedisServer} from '../../support/servers/redis-server.js';
 import {until} from '../../support/until.js';
 import {Example} from './support/example.js';
 import {ESTIMATE, ModelApi, type ApiProcess} from './support/model-api.js';
+import {startTraffic} from './support/traffic.js';
 
 const README = 'docs/examples/language-model/README.md';
 
@@ -62,6 +63,13 @@ describe('the example for a language model', function () {
     );
     expect(await process.npm.exit).to.equal(0);
     await api.untilCharged('ann', 14);
+  });
+
+  it('cuts no request of keep-alive clients on SIGTERM', async () => {
+    await using api = await ModelApi.start(example);
+    const stop = await startTraffic(await api.startProcess(), {'/': 401});
+
+    await stop();
   });
 
   describe('in two processes', () => {

@@ -12,6 +12,7 @@ import {startRedis} from '../../support/servers/start-redis.js';
 import {until} from '../../support/until.js';
 import type {ExampleProcess} from './support/example-process.js';
 import {Example} from './support/example.js';
+import {startTraffic} from './support/traffic.js';
 import {START_COMPILED} from './support/web-server.js';
 
 const PATIENCE_MS = 40_000;
@@ -19,6 +20,7 @@ const PATIENCE_MS = 40_000;
 /** A process of the example. */
 interface Shop {
   readonly npm: ExampleProcess;
+  readonly port: number;
   /** Resolves to the status and the text of the reply: `200 seat 1`. */
   request(path: string): Promise<string>;
   signal(name: NodeJS.Signals): void;
@@ -63,6 +65,7 @@ describe('the example with PostgreSQL', function () {
     const [pid] = /\d+/.exec(await npm.printed(/listens on port/)) ?? [];
     return {
       npm,
+      port,
       async request(path) {
         const response = await fetch(`http://127.0.0.1:${port}${path}`, {method: 'POST'});
         return `${response.status} ${(await response.text()).trim()}`;
@@ -92,6 +95,15 @@ describe('the example with PostgreSQL', function () {
     paused.signal('SIGSTOP');
     return {paused, ann, bob: buy(other, 'bob')};
   }
+
+  it('cuts no request of keep-alive clients on SIGTERM', async () => {
+    const stop = await startTraffic(await start({CHOOSE_MS: '0'}), {
+      '/shows/1/purchases/ann': 200,
+      '/role': 200,
+    });
+
+    await stop();
+  });
 
   it('sells different seats in two processes, and numbers the invoices in the leader', async () => {
     const leader = await start({CHOOSE_MS: '20'}, ['start']);

@@ -2,8 +2,11 @@ import {expect} from 'chai';
 import {once} from 'node:events';
 import {connect} from 'node:net';
 
+import {until} from '../../support/until.js';
 import {installedExample} from './support/installed-example.js';
+import {expectOneAtATime} from './support/runs.js';
 import {LEADS, ServiceDeployment} from './support/service-deployment.js';
+import {startTraffic} from './support/traffic.js';
 
 /** The log then has no line about a report, whenever the test runs. */
 const NO_REPORTS = {REPORT_SCHEDULE: `0 0 1 ${((new Date().getMonth() + 6) % 12) + 1} *`};
@@ -86,6 +89,16 @@ describe('the example of a whole service, in trouble,', function () {
     expect(await deployment.redis.exists('lock:receipts')).to.equal(0);
   });
 
+  it('cuts no request of keep-alive clients on SIGTERM', async () => {
+    await using deployment = await ServiceDeployment.create(example());
+    const stop = await startTraffic(await deployment.start(), {
+      '/invoices/1/remind': 200,
+      '/unknown': 404,
+    });
+
+    await stop();
+  });
+
   it('exits with an error if Redis refuses the election for good', async () => {
     await using deployment = await ServiceDeployment.create(example());
     await deployment.redis.call('ACL', 'SETUSER', 'default', '-@scripting');
@@ -117,4 +130,32 @@ describe('the example of a whole service, in trouble,', function () {
       expect(service.npm.lines.at(-1)).to.equal('Stopped');
     });
   }
+});
+
+describe('the example of a whole service, with a job that outlasts its period,', function () {
+  this.timeout(180_000);
+
+  const example = installedExample('service');
+  const SLOW_COUNT = `async countPaid() {
+    console.log('report begins at', new Date());
+    await new Promise((resolve) => setTimeout(resolve, 2500));
+    console.log('report ends at', new Date());
+    return 0;
+  },`;
+
+  it('writes one report at a time, and finishes that report on SIGTERM', async () => {
+    await example().edit('src/database.ts', /countPaid: .*/, SLOW_COUNT);
+    await using deployment = await ServiceDeployment.create(example());
+    const both = await deployment.startTwo({REPORT_SCHEDULE: '* * * * * *'});
+    const lines = (): readonly string[] => both.flatMap(({npm}) => npm.lines);
+    await until(
+      () => lines().filter((line) => line.startsWith('report begins')).length > 2,
+      40_000,
+    );
+
+    for (const {npm} of both) npm.signal('SIGTERM');
+
+    expect(await Promise.all(both.map(({npm}) => npm.exit))).to.deep.equal([0, 0]);
+    expectOneAtATime(lines(), 'report');
+  });
 });

@@ -30,15 +30,12 @@ export function createHttpServer(sellSeat: SellSeat, election: LeaderElection): 
     }
   }
 
-  const server = createServer((request, response) => {
+  return createServer((request, response) => {
     void handle(request).then(({status, text}) => {
       if (status === 405) response.setHeader('allow', 'POST');
-      // During the shutdown, a client must not send its next request on this connection.
-      if (!server.listening) response.setHeader('connection', 'close');
       return response.writeHead(status, {'content-type': 'text/plain'}).end(`${text}\n`);
     });
   });
-  return server;
 }
 
 /** After each of these errors, the client can safely repeat its request. */

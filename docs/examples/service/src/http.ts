@@ -27,15 +27,12 @@ export function createHttpServer(invoices: Invoices): Server {
     }
   }
 
-  const server = createServer((request, response) => {
+  return createServer((request, response) => {
     void handle(request).then(({status, text}) => {
       if (status === 405) response.setHeader('allow', 'POST');
-      // During the shutdown, a client must not send its next request on this connection.
-      if (!server.listening) response.setHeader('connection', 'close');
       return response.writeHead(status, {'content-type': 'text/plain'}).end(`${text}\n`);
     });
   });
-  return server;
 }
 
 function replyTo(error: unknown): Reply {

@@ -8,6 +8,10 @@ import {logError} from './log.js';
 const SCHEDULE = process.env['REPORT_SCHEDULE'] ?? '* * * * *'; // every minute
 
 export function scheduleReport(locker: Locker, database: Database): ScheduledTask {
+  async function writeReport(time: string): Promise<void> {
+    console.log(`Report of ${time}: ${await database.countPaid()} paid`);
+  }
+
   return schedule(SCHEDULE, async ({date}) => {
     // `date` is the scheduled time, so all processes ask for the same lock.
     const time = date.toISOString();
@@ -16,7 +20,8 @@ export function scheduleReport(locker: Locker, database: Database): ScheduledTas
         `report:${time}`,
         // The lock stays for a minute, so that a process whose clock is late skips the job too.
         {ifBusy: 'skip', holdAtLeastMs: 60_000},
-        async () => console.log(`Report of ${time}: ${await database.countPaid()} paid`),
+        // A second lock skips this run while an earlier run goes on in any process.
+        () => locker.using('report', {ifBusy: 'skip'}, () => writeReport(time)),
       );
     } catch (error) {
       logError(`The report of ${time}`, error);

@@ -65,6 +65,14 @@ export class Example implements AsyncDisposable {
     return npm.output;
   }
 
+  /** Changes a file of the copy, and rejects if the pattern does not occur in that file. */
+  async edit(file: string, pattern: RegExp, replacement: string): Promise<void> {
+    const path = join(this.folder, file);
+    const code = await readFile(path, 'utf8');
+    if (!pattern.test(code)) throw new Error(`Nothing in ${file} matches ${pattern}`);
+    await writeFile(path, code.replace(pattern, replacement));
+  }
+
   /** Kills all processes that are still running, so that the next test can use the same copy. */
   async killAll(): Promise<void> {
     await Promise.all(this.#processes.map((each) => each.kill()));

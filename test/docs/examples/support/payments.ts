@@ -14,6 +14,7 @@ import type {RedisServer} from '../../../support/servers/redis-server.js';
 import {startRedis} from '../../../support/servers/start-redis.js';
 import {until} from '../../../support/until.js';
 import {Example} from './example.js';
+import {startTraffic} from './traffic.js';
 import {replaceStandIn, START_COMPILED, startWebServer, type WebServer} from './web-server.js';
 
 const PATIENCE_MS = 30_000;
@@ -23,14 +24,17 @@ interface Framework {
   readonly folder: string;
   /** Versions that replace those in the folder's package.json. */
   readonly versions?: Readonly<Record<string, string>>;
-  /** How `npm start` ends after SIGTERM. */
-  readonly exit?: number | NodeJS.Signals;
+  /** The status of a successful payment. */
+  readonly paidStatus?: number;
 }
 
 const click = (shop: WebServer, id: string, init?: RequestInit): Promise<Response> =>
   shop.post(`/invoices/${id}/pay`, init);
 
-export function describePayments(title: string, {folder, versions, exit = 0}: Framework): void {
+export function describePayments(
+  title: string,
+  {folder, versions, paidStatus = 200}: Framework,
+): void {
   describe(title, function () {
     this.timeout(300_000);
 
@@ -90,8 +94,8 @@ export function describePayments(title: string, {folder, versions, exit = 0}: Fr
 
       for (const response of responses) expect(await response.json()).to.deep.equal({paid: '42'});
       for (const response of await Promise.all(last)) expect(response.ok).to.equal(true);
-      expect(await one.npm.exit).to.equal(exit);
-      expect(await other.npm.exit).to.equal(exit === 'SIGTERM' ? 'SIGINT' : exit);
+      expect(await one.npm.exit).to.equal(0);
+      expect(await other.npm.exit).to.equal(0);
       const lines = [...one.npm.lines, ...other.npm.lines];
       expect(lines.filter((line) => line === 'charging invoice 42')).to.have.lengthOf(1);
     });
@@ -131,7 +135,7 @@ export function describePayments(title: string, {folder, versions, exit = 0}: Fr
         expect(busy.status).to.equal(409);
         expect((await first).ok).to.equal(true);
         expect(await logOf('8')).to.deep.equal(['charge', 'paid']);
-        expect(await shop.npm.exit).to.equal(exit);
+        expect(await shop.npm.exit).to.equal(0);
       });
 
       together('knows no second spelling of an id, which would have another lock', async () => {
@@ -161,7 +165,7 @@ export function describePayments(title: string, {folder, versions, exit = 0}: Fr
         await held.release();
 
         expect((await waiting).ok).to.equal(true);
-        expect(await shop.npm.exit).to.equal(exit);
+        expect(await shop.npm.exit).to.equal(0);
       });
 
       together('stops on SIGTERM although a client keeps using its connection', async () => {
@@ -184,7 +188,17 @@ export function describePayments(title: string, {folder, versions, exit = 0}: Fr
 
         expect(await running).to.equal(true);
         await until(async () => !(await isServed()), PATIENCE_MS);
-        expect(await shop.npm.exit).to.equal(exit);
+        expect(await shop.npm.exit).to.equal(0);
+      });
+
+      together('cuts no request of keep-alive clients on SIGTERM', async () => {
+        await finish('18');
+        const stop = await startTraffic(await start(), {
+          '/invoices/18/pay': paidStatus,
+          '/unknown': 404,
+        });
+
+        await stop();
       });
 
       together('stops on SIGTERM although a client has connected and sent nothing', async () => {
@@ -193,7 +207,7 @@ export function describePayments(title: string, {folder, versions, exit = 0}: Fr
 
         await shop.terminate();
 
-        expect(await shop.npm.exit).to.equal(exit);
+        expect(await shop.npm.exit).to.equal(0);
       });
 
       together('replies 503 while Redis is down, and charges nothing', async () => {
@@ -206,7 +220,7 @@ export function describePayments(title: string, {folder, versions, exit = 0}: Fr
 
         expect(responses.map(({status}) => status)).to.deep.equal([503, 503]);
         expect(await logOf('11')).to.deep.equal([]);
-        expect(await shop.npm.exit).to.equal(exit);
+        expect(await shop.npm.exit).to.equal(0);
       });
 
       together('ends a payment whose client has gone, and does not repeat it', async () => {
@@ -232,7 +246,7 @@ export function describePayments(title: string, {folder, versions, exit = 0}: Fr
           await finish('13');
 
           expect(refusal).to.be.an.instanceOf(LockTimeoutError);
-          expect(await shop.npm.exit).to.equal(exit);
+          expect(await shop.npm.exit).to.equal(0);
           expect(await logOf('13')).to.deep.equal(['charge', 'paid']);
           expect(await redis.exists('lock:invoice:13')).to.equal(0);
         },

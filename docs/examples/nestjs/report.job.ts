@@ -1,0 +1,26 @@
+import {Inject, Injectable} from '@nestjs/common';
+import {Cron} from '@nestjs/schedule';
+import {Locker} from 'holdfast';
+
+import {Database} from './database.js';
+
+const SCHEDULE = '* * * * *'; // every minute
+
+// Longer than the difference between your clocks, and shorter than the time between two runs.
+const HOLD_MS = 30_000;
+
+@Injectable()
+export class ReportJob {
+  constructor(
+    @Inject(Locker) private readonly locker: Locker,
+    @Inject(Database) private readonly database: Database,
+  ) {}
+
+  /** All runs share one lock, so a run is skipped while an earlier run goes on in any process. */
+  @Cron(SCHEDULE)
+  async write(): Promise<void> {
+    await this.locker.using('report', {ifBusy: 'skip', holdAtLeastMs: HOLD_MS}, (lock) =>
+      this.database.work('report', 2500, lock.signal),
+    );
+  }
+}

@@ -1,0 +1,36 @@
+// Streams a response with node:http or Express, and holds a permit until the stream has ended.
+import {HoldfastError, LockTimeoutError, type Semaphore} from 'holdfast';
+import {once} from 'node:events';
+import type {ServerResponse} from 'node:http';
+import {generate} from './model.js';
+
+export async function answer(answers: Semaphore, response: ServerResponse): Promise<void> {
+  // Listen first, because the client can leave while it waits.
+  const gone = new AbortController();
+  response.once('close', () => gone.abort());
+  if (response.closed) return;
+
+  try {
+    await answers.using({timeoutMs: 5000, signal: gone.signal}, async (permit) => {
+      const signal = AbortSignal.any([permit.signal, gone.signal]);
+      for await (const chunk of generate(signal)) {
+        // If the client reads slowly, wait until it has caught up.
+        if (!response.write(chunk)) await once(response, 'drain', {signal});
+      }
+    });
+    response.end();
+  } catch (error) {
+    if (gone.signal.aborted) return;
+    console.error(error);
+    // Breaking the connection tells the client that the answer is incomplete.
+    if (response.headersSent) response.destroy();
+    else response.writeHead(statusOf(error)).end();
+  }
+}
+
+function statusOf(error: unknown): number {
+  const lockError = HoldfastError.find(error);
+  if (lockError === undefined) return 500;
+  // A timeout means that no permit became free.
+  return lockError instanceof LockTimeoutError ? 429 : 503;
+}
