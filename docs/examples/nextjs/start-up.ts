@@ -1,3 +1,4 @@
+import {startElection} from './leader';
 import {connect} from './locker';
 import {startStandIn} from './stand-in-upstash';
 
@@ -6,3 +7,5 @@ if (!process.env.UPSTASH_REDIS_REST_URL) {
   process.env.UPSTASH_REDIS_REST_URL = url;
   process.env.UPSTASH_REDIS_REST_TOKEN = token;
 }
+
+startElection();

@@ -11,6 +11,8 @@ import type {RedisServer} from '../../support/servers/redis-server.js';
 import {startRedis} from '../../support/servers/start-redis.js';
 import {until} from '../../support/until.js';
 import {Example} from './support/example.js';
+import {expectOneAtATime} from './support/runs.js';
+import {startTraffic} from './support/traffic.js';
 import {
   replaceStandIn,
   START_COMPILED,
@@ -20,8 +22,6 @@ import {
 
 // The empty URL keeps an account of the person who runs the tests out of them.
 const ENV = {NEXT_TELEMETRY_DISABLED: '1', UPSTASH_REDIS_REST_URL: ''};
-/** Next.js exits with 128 plus the number of SIGTERM. */
-const EXIT_ON_SIGTERM = 143;
 
 /** A route that a user adds. Unlike the route of the example, it waits for its lock. */
 const WAITING_ROUTE = `import {getLocker} from '../../locker';
@@ -110,6 +110,28 @@ describe('the example for Next.js', function () {
     expect(site.npm.lines).to.not.include('report 3 begins');
   });
 
+  it('cuts no request of keep-alive clients on SIGTERM', async () => {
+    const stop = await startTraffic(await start(), {'/unknown': 404});
+
+    await stop();
+  });
+
+  it('lets its leader clean up on SIGTERM, before the next leader begins', async () => {
+    const old = await start();
+    await old.npm.printed(/^consumer begins/);
+    const next = await start();
+    expect((await visit(next, 'ann')).status).to.equal(405);
+
+    await old.terminate();
+    await next.npm.printed(/^consumer begins/);
+    await next.terminate();
+    const exits = await Promise.all([old.npm.exit, next.npm.exit]);
+
+    expectOneAtATime([...old.npm.lines, ...next.npm.lines], 'consumer');
+    expect(exits).to.deep.equal([0, 0]);
+    expect(await redis.exists('lock:consumer')).to.equal(0);
+  });
+
   describe('with reports that the test ends', () => {
     before(async () => {
       await replaceStandIn(example, 'reports.ts');
@@ -128,7 +150,7 @@ describe('the example for Next.js', function () {
       await finish('4');
 
       expect(await (await first).json()).to.deep.equal({written: '4'});
-      expect(await one.npm.exit).to.equal(EXIT_ON_SIGTERM);
+      expect(await one.npm.exit).to.equal(0);
       expect((await other.post('/reports/4')).status).to.equal(200);
     });
 
@@ -143,7 +165,7 @@ describe('the example for Next.js', function () {
       await site.terminate();
       await finish('5');
 
-      expect(await site.npm.exit).to.equal(EXIT_ON_SIGTERM);
+      expect(await site.npm.exit).to.equal(0);
       expect(site.npm.lines).to.include('report 5 ends');
       expect(await redis.exists('lock:report:5')).to.equal(0);
     });
@@ -158,7 +180,7 @@ describe('the example for Next.js', function () {
       await held.release();
 
       expect((await waiting).status).to.equal(200);
-      expect(await site.npm.exit).to.equal(EXIT_ON_SIGTERM);
+      expect(await site.npm.exit).to.equal(0);
     });
 
     it('stops a report whose lock is lost, and replies 503', async () => {

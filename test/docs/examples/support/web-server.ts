@@ -34,8 +34,7 @@ export async function startWebServer(
     const port = await freePort();
     const npm = example.start({...env, PORT: `${port}`}, args);
     try {
-      // The second text is from Next.js.
-      await npm.printed(/^listening on port|Ready in/);
+      await npm.printed(/^listening on port/);
     } catch (error) {
       // Another process can take the port while the example starts.
       if (attempt < 3 && npm.output.includes('EADDRINUSE')) continue;
