@@ -4,6 +4,8 @@
 //
 // An error that Redis has replied with gets its advice in src/redis/errors/explain.ts.
 
+import type {CauseOfDelay} from './blocks.js';
+
 /** Pairs of a pattern and its advice. The first pattern that matches counts. */
 type Advice = readonly (readonly [RegExp, string])[];
 
@@ -54,9 +56,14 @@ export const adviceForFailure = (what: string, errors: readonly Error[]): string
 /** Returns what to append to the message of a caller that has waited for this holder in vain. */
 export const adviceForHolder = (holder: string): string => adviceFor(holder, FOR_HOLDERS);
 
-/** Replaces the advice for a late or missing reply, if the message ends with such advice. */
-export function withAdviceForBlock(message: string, blockedMs: number): string {
+/** Follows the advice about Redis if the event loop may be the cause too. */
+export const OR_BLOCKED =
+  '. The cause can also be in this process, because the event loop was blocked for most of that time';
+
+/** Names the event loop in a message that ends with the advice for a late or missing reply. */
+export function withCauseOfDelay(message: string, cause: CauseOfDelay): string {
   const advice = [FOR_LATE_REPLY, FOR_NO_REPLY].find((each) => message.endsWith(each));
-  if (advice === undefined) return message;
-  return `${message.slice(0, -advice.length)}During this call, the event loop was blocked, or the process stopped, for ${Math.round(blockedMs)} ms. Split up the work that blocks, or choose a longer timeout`;
+  if (advice === undefined || cause === 'redis') return message;
+  if (cause === 'either') return message + OR_BLOCKED;
+  return `${message.slice(0, -advice.length)}For most of this call, the event loop was blocked, or the process stopped. Move the work that blocks to a worker thread, or choose a longer timeout`;
 }

@@ -8,8 +8,8 @@ const MIN_BLOCK_MS = 20;
 
 const MAX_BLOCKS = 64;
 
-/** If Redis has had this long to reply beside a block, the block is not the only cause. */
-const AMPLE_MS = 1000;
+/** A block counts as the only cause of a delay if Redis had less time than this outside the block. */
+const TIME_TO_REPLY_MS = 200;
 
 /** What has held a request up. */
 export type CauseOfDelay = 'event loop' | 'redis' | 'either';
@@ -27,30 +27,20 @@ export class Blocks {
   note(dueAt: number, now: number): void {
     if (now - dueAt < MIN_BLOCK_MS) return;
     // Every timer that a block has held up reports that block.
-    const same = this.#all.find(({until}) => until >= dueAt);
+    const overlapping = this.#all.find(({until}) => until >= dueAt);
     const earlier = this.#all.filter(({until}) => until < dueAt);
-    const from = Math.min(dueAt, same?.from ?? dueAt);
+    const from = Math.min(dueAt, overlapping?.from ?? dueAt);
     this.#all = [...earlier, {from, until: now}].slice(-MAX_BLOCKS);
   }
 
-  /**
-   * Returns the length of the block that alone explains why a request has got no reply from `since`
-   * until `now`, or undefined if there is no such block.
-   */
-  decisiveMs(since: number, now: number): number | undefined {
-    const longestMs = Math.max(0, ...this.#lengthsSince(since));
-    const restMs = now - since - longestMs;
-    return restMs < Math.min(longestMs, AMPLE_MS) ? longestMs : undefined;
-  }
-
+  /** Returns why a request has got no reply from `since` until `now`. */
   causeOfDelay(since: number, now: number): CauseOfDelay {
-    if (this.decisiveMs(since, now) !== undefined) return 'event loop';
-    // Many blocks prove nothing, because a healthy Redis can often reply between them.
-    const totalMs = this.#lengthsSince(since).reduce((sum, ms) => sum + ms, 0);
-    return totalMs > (now - since) / 2 ? 'either' : 'redis';
-  }
+    const delayMs = now - since;
+    const lengthsMs = this.#all.map(({from, until}) => Math.max(0, until - Math.max(from, since)));
+    if (lengthsMs.reduce((sum, ms) => sum + ms, 0) <= delayMs / 2) return 'redis';
 
-  #lengthsSince(since: number): number[] {
-    return this.#all.map(({from, until}) => Math.max(0, until - Math.max(from, since)));
+    // Only the longest block counts here, because a healthy Redis can often reply between blocks.
+    const longestMs = Math.max(0, ...lengthsMs);
+    return delayMs - longestMs < Math.min(longestMs, TIME_TO_REPLY_MS) ? 'event loop' : 'either';
   }
 }

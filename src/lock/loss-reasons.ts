@@ -1,5 +1,7 @@
 // Why a lock is lost. Each text continues the message 'Lost the lock on "name": …'.
 
+import {OR_BLOCKED} from '../common/advice.js';
+import type {CauseOfDelay} from '../common/blocks.js';
 import type {Request} from '../options/request.js';
 
 export const LOSS = {
@@ -18,13 +20,15 @@ export const LOSS = {
 } as const;
 
 /** Returns a reason together with what has gone wrong in the last renewal. */
-export function withFailures(why: string, failures: string | undefined): string {
+export function withFailures(
+  why: string,
+  failures: string | undefined,
+  causeOfDelay: () => CauseOfDelay | undefined,
+): string {
   const details = failures === undefined ? '' : ` (${failures})`;
-  const advice =
-    why === LOSS.notExtended
-      ? '. Check that Redis is reachable and replies quickly, or choose a longer TTL'
-      : '';
-  return why + details + advice;
+  if (why !== LOSS.notExtended) return why + details;
+  const advice = '. Check that Redis is reachable and replies quickly, or choose a longer TTL';
+  return why + details + advice + (causeOfDelay() === 'redis' ? '' : OR_BLOCKED);
 }
 
 /** What has happened to the process while it held a lock. */

@@ -9,7 +9,7 @@ import {until} from '../support/until.js';
 import {Warnings} from '../support/warning.js';
 
 describe('a leader that blocks its event loop for longer than its worker thread renews', () => {
-  it('gets a warning that names `stallMs`', async () => {
+  it('gets a warning that names Redis and `stallMs`', async () => {
     using warnings = new Warnings('HOLDFAST_TERM');
     await using locker = new Locker((await oneNode.get()).connect(), {stallMs: 200});
     const election = new LeaderElection(locker, newName(), {ttlMs: 1000, keepAlive: 'worker'});
@@ -20,6 +20,8 @@ describe('a leader that blocks its event loop for longer than its worker thread 
     }
 
     await until(() => warnings.messages.length > 0);
-    expect(warnings.messages[0]).to.match(/event loop was blocked.*a higher `stallMs`/);
+    expect(warnings.messages[0]).to.match(
+      /either Redis.*event loop was blocked.*a higher `stallMs`/,
+    );
   });
 });

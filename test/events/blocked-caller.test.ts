@@ -49,7 +49,7 @@ describe('a caller whose event loop was blocked', () => {
       const error = await clock.until(failing);
 
       expect(error).to.be.an.instanceOf(QuorumError);
-      expect(String(error)).to.match(/the event loop was blocked, .* for 4\d{3} ms/);
+      expect(String(error)).to.include('For most of this call, the event loop was blocked');
       expect((error as Error).stack).not.to.include('Check that Redis');
     });
 
@@ -58,7 +58,9 @@ describe('a caller whose event loop was blocked', () => {
       const failing = rejectionOf(machine.run(() => call(locker)));
       await block(400);
 
-      expect(String(await clock.until(failing))).to.include('Check that Redis is reachable');
+      expect(String(await clock.until(failing)))
+        .to.include('Check that Redis')
+        .and.not.include('event loop');
     });
   }
 
@@ -71,7 +73,7 @@ describe('a caller whose event loop was blocked', () => {
     const failing = rejectionOf(locker.acquire('a', {timeoutMs: 100}));
     blockedMs = 3000;
 
-    expect(String(await clock.until(failing))).to.match(/loop was blocked, .* for 3000 ms/);
+    expect(String(await clock.until(failing))).to.include('For most of this call');
   });
 
   it('is told so if a long block and then a short one have cost its lock', async () => {
@@ -83,15 +85,27 @@ describe('a caller whose event loop was blocked', () => {
     expect(String(lock.signal.reason)).to.include('the event loop was blocked');
   });
 
-  it('is told to check Redis if Redis is silent between many short blocks', async () => {
+  it('is told to check Redis if Redis stays silent after a block that a lock survives', async () => {
+    const lock = await clock.until(machine.run(() => locker.acquire('a', {ttlMs: 3000})));
+    await clock.advance(800);
+    redis.pause();
+
+    await block(1200);
+    await clock.advance(2000);
+
+    expect(String(lock.signal.reason)).to.include('Check that Redis');
+    expect(lock.signal.reason.cause).to.be.an.instanceOf(QuorumError);
+  });
+
+  it('is told of both causes if Redis is silent between many short blocks', async () => {
     const lock = await clock.until(machine.run(() => locker.acquire('a')));
     redis.pause();
     const failing = rejectionOf(machine.run(() => locker.acquire('b')));
 
     for (let count = 0; count < 35; count += 1) await block(300);
 
-    expect(String(await failing)).to.include('Check that Redis');
-    expect(String(lock.signal.reason)).to.include('Check that Redis');
+    expect(String(await failing)).to.match(/Check that Redis.*event loop was blocked/);
+    expect(String(lock.signal.reason)).to.match(/Check that Redis.*event loop was blocked/);
     expect(lock.signal.reason.cause).to.be.an.instanceOf(QuorumError);
   });
 });
