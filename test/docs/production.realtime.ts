@@ -59,7 +59,8 @@ describe('the shutdown that Production shows', () => {
     const redis = new Redis();
     const locker = new Locker(redis);
     const terminated = once(process, 'SIGTERM');
-    async function route(_, response) {
+    async function route({url}, response) {
+      if (url === '/ping') return response.end();
       console.log('request');
       await locker.using('account', () => terminated);
       response.end();
@@ -83,8 +84,15 @@ describe('the shutdown that Production shows', () => {
       const clients = Array.from({length: CONNECTIONS}, () => requestUntilError(port));
       await until(() => service.lines.length === CONNECTIONS, 20_000);
 
-      service.child.kill('SIGTERM');
+      const idle = new Agent({keepAlive: true});
+      await request(idle, port, '/ping');
 
+      service.child.kill('SIGTERM');
+      await until(async () => !(await isListening(port)));
+
+      expect(await request(idle, port, '/ping'), 'on a connection that was idle').to.equal(
+        undefined,
+      );
       for (const error of await Promise.all(clients))
         expect(error).to.include({code: 'ECONNREFUSED'});
       expect(await service.exit).to.equal(0);
@@ -95,15 +103,21 @@ describe('the shutdown that Production shows', () => {
   });
 });
 
-/** Sends one request after another on a kept connection, as a load balancer does. */
-function requestUntilError(port: number): Promise<Error> {
-  const agent = new Agent({keepAlive: true, maxSockets: 1});
+/** Resolves to the error, if the request fails. */
+function request(agent: Agent, port: number, path = '/'): Promise<Error | undefined> {
   return new Promise((resolve) => {
-    const request = (): unknown =>
-      get({host: '127.0.0.1', port, agent}, (reply) => reply.resume().on('end', request)).on(
-        'error',
-        resolve,
-      );
-    request();
+    get({host: '127.0.0.1', port, path, agent}, (reply) => reply.resume().on('end', resolve)).on(
+      'error',
+      resolve,
+    );
   });
+}
+
+/** Sends one request after another on a kept connection, as a load balancer does. */
+async function requestUntilError(port: number): Promise<Error> {
+  const agent = new Agent({keepAlive: true, maxSockets: 1});
+  for (;;) {
+    const error = await request(agent, port);
+    if (error !== undefined) return error;
+  }
 }
