@@ -12,7 +12,7 @@ import {ReportJob} from './report.job.js';
 import {prepareStop} from './stop-server.js';
 
 @Module({
-  // Import your database's module before HoldfastModule. Global modules close in reverse order.
+  // Import your database's module before HoldfastModule, or after HoldfastModule in NestJS 10.
   imports: [HoldfastModule, ScheduleModule.forRoot()],
   controllers: [InvoicesController, RemindersController],
   providers: [Database, ReportJob, ReceiptsLeader],
