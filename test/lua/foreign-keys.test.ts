@@ -203,7 +203,7 @@ describe('a key of the application beside a lock', () => {
   it('is named to a reader that joins, if it has replaced the fencing counter', async () => {
     const name = newName();
     const key = `{${keyOf(name)}}:fence`;
-    await using _first = await locker.acquire(name, {mode: 'shared'});
+    await locker.acquire(name, {mode: 'shared'});
     await redis.multi().del(key).rpush(key, 'ann').exec();
 
     expect(String(await rejectionOf(other.acquire(name, {mode: 'shared'})))).to.include(key);

@@ -15,7 +15,9 @@ export class CandidateProcess implements Disposable {
 
   constructor(options: Omit<CandidateOptions, 'jump'>) {
     const candidature: CandidateOptions = {...options, jump: this.jump.path};
-    this.child = spawn(process.execPath, [worker, JSON.stringify(candidature)], {
+    // The tests pause leaders on purpose.
+    const args = ['--disable-warning=HOLDFAST_TERM', worker, JSON.stringify(candidature)];
+    this.child = spawn(process.execPath, args, {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     this.child.stdout.on('data', (chunk: Buffer) => (this.#text += chunk.toString()));
