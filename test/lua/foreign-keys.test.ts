@@ -216,15 +216,20 @@ describe('a key of the application beside a lock', () => {
     expect(await namesOf(locker, name)).to.deep.equal([name]);
   });
 
-  it('is not what a rate limit leaves that has expired during a script', async () => {
-    const name = newName();
-    const key = `{${keyOf(name)}}:rate`;
-    await redis.hset(key, 'request:123', '1 1798220655123 ; 0');
+  for (const [call, fields] of [
+    ['start', {'request:123': '1 1798220655123 ; 0'}],
+    ['tryStart', {writtenAt: '1698220655123', starts: '1698220655123 1', recent: ''}],
+  ] as const) {
+    it(`is not what a rate limit leaves that has expired during the script of \`${call}\``, async () => {
+      const name = newName();
+      const key = `{${keyOf(name)}}:rate`;
+      await redis.hset(key, fields);
 
-    await CALLS.start(name);
+      await CALLS[call](name);
 
-    expect(await redis.pttl(key)).to.be.above(0);
-  });
+      expect(await redis.pttl(key)).to.be.above(0);
+    });
+  }
 
   it('keeps its holder if it is a lock, and the lock beside it is stolen', async () => {
     await using lock = await locker.acquire('{shop}:doc:readers');

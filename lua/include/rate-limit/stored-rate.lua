@@ -54,11 +54,14 @@ local function digits(number)
   return string.format('%d', number)
 end
 
--- Whether a hash without an epoch belongs to an application. If a rate limit expires during
--- reserve-starts.lua, the last two writes of that script can leave such a hash too.
+-- Whether a hash without an epoch belongs to an application. If a rate limit expires during a
+-- script, the remaining writes of that script leave such a hash too: either the fields of
+-- `writeRate`, or the last two fields that reserve-starts.lua writes.
 local function isForeignHash(key)
   local count = redis.call('HLEN', key)
-  if count == 0 or count > 2 then return count > 0 end
+  if count == 0 then return false end
+  if tonumber(redis.call('HGET', key, 'writtenAt') or '') then return false end
+  if count > 2 then return true end
   local fields = redis.call('HGETALL', key)
   for i = 1, #fields, 2 do
     local kind = string.match(fields[i], '^(%l+):%d+$')
