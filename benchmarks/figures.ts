@@ -12,6 +12,8 @@ export interface Goal {
   readonly atLeast?: number | undefined;
   /** What the chart and its table call this line. @defaultValue the line is in neither */
   readonly headline?: string | undefined;
+  /** How many turns each process takes. If set, the pages show the spread of the processes. */
+  readonly turnsOfProcess?: number;
   /** Whether the pages leave this line out, and only the terminal shows it. @defaultValue false */
   readonly isDetail?: boolean;
 }

@@ -26,9 +26,9 @@ const CHART = 'docs/comparison.svg';
 
 /** The headlines that the README repeats. */
 const IN_README = [
-  'HTTP server, a lock for each request',
-  'HTTP server, each lock held for 1 ms',
-  'one free lock, Redis on the same machine',
+  '1000 requests a second: latency of a lock',
+  '1000 requests a second: Node.js CPU for a lock',
+  'saturated server, each lock held for 1 ms',
   '16 processes, 1 task each: turns',
   '16 processes, 1 task each: longest wait',
 ];
@@ -100,18 +100,30 @@ const methodsOf = (measured: readonly MeasuredRow[]): string[] =>
 
 /** Returns a table in which the lines of each row stand below the row's title. */
 function tableOfRows(libraries: readonly string[], measured: readonly MeasuredRow[]): string {
-  const body = measured.flatMap(({row, lines}) =>
-    [[`**${row.title}**`]].concat(
-      lines
-        .flatMap((line) =>
-          row.showsDefaultClients === true && isMoreBetter(line)
-            ? [line, withDefaultClients(line)]
-            : line,
-        )
-        .map((line) => cellsOf(line, libraries)),
-    ),
-  );
+  const body: string[][] = [];
+  for (const {row, lines} of measured) {
+    body.push([`**${row.title}**`]);
+    for (const line of lines) {
+      body.push(cellsOf(line, libraries));
+      if (line.spreads !== undefined) body.push(spreadCellsOf(line, libraries));
+      if (row.showsDefaultClients === true && isMoreBetter(line)) {
+        body.push(cellsOf(withDefaultClients(line), libraries));
+      }
+    }
+  }
   return tableOf(libraries, body);
+}
+
+/** Returns a line of a table with the spread of each library at its best settings. */
+function spreadCellsOf(line: PublishedLine, libraries: readonly string[]): string[] {
+  const cells = libraries.map((library) => {
+    const [, spread = []] =
+      Object.entries(line.spreads ?? {}).find(
+        ([name]) => libraryOf(name) === library && line.medians[name] === bestOf(line, library),
+      ) ?? [];
+    return spread.map((figure) => numberText(figure)).join(' to ');
+  });
+  return ['the same in single processes', ...cells];
 }
 
 /** Returns a line without the figures that the peers have reached with other settings. */
@@ -172,7 +184,7 @@ function verdictOf(line: PublishedLine): string {
   const [low, high] = [Math.min(ours, theirs), Math.max(ours, theirs)];
   if (low >= NOISE * high) return 'as fast';
   const word = ours > theirs === isMoreBetter(line) ? 'faster' : 'slower';
-  return low === 0 ? word : `${(high / low).toFixed(1)} × ${word}`;
+  return low <= 0 ? word : `${(high / low).toFixed(1)} × ${word}`;
 }
 
 function faultTable({runs, failedRuns}: FaultCounts): string {

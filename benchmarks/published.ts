@@ -16,6 +16,8 @@ export interface PublishedLine {
   readonly headline?: string | undefined;
   /** By subject, so a peer has one median for each of the settings that it was measured with. */
   readonly medians: Readonly<Record<string, number>>;
+  /** By subject, the lowest and the highest median of a single process. */
+  readonly spreads?: Readonly<Record<string, readonly number[]>>;
 }
 
 export interface Published {
@@ -39,11 +41,22 @@ export function writePublished(folder: string, published: Published): void {
   writeFileSync(publishedPath(folder), `${JSON.stringify(published, undefined, 2)}\n`);
 }
 
-export function summarize({label, unit, headline, values}: Line): PublishedLine {
-  const medians = Object.entries(values).map(
-    ([name, turns]) => [name, Number(median(turns).toPrecision(5))] as const,
-  );
-  return {label, unit, headline, medians: Object.fromEntries(medians)};
+export function summarize({label, unit, headline, turnsOfProcess, values}: Line): PublishedLine {
+  const bySubject = <T>(figureOf: (turns: readonly number[]) => T): Record<string, T> =>
+    Object.fromEntries(Object.entries(values).map(([name, turns]) => [name, figureOf(turns)]));
+  const line = {label, unit, headline, medians: bySubject(roundedMedian)};
+  if (turnsOfProcess === undefined) return line;
+  return {...line, spreads: bySubject((turns) => spreadOf(turns, turnsOfProcess))};
+}
+
+const roundedMedian = (turns: readonly number[]): number => Number(median(turns).toPrecision(5));
+
+function spreadOf(turns: readonly number[], turnsOfProcess: number): number[] {
+  const medians: number[] = [];
+  for (let first = 0; first < turns.length; first += turnsOfProcess) {
+    medians.push(roundedMedian(turns.slice(first, first + turnsOfProcess)));
+  }
+  return [Math.min(...medians), Math.max(...medians)];
 }
 
 /** Returns the best figure that any of the libraries has reached, with any of its settings. */

@@ -8,6 +8,7 @@ import {startReplicated} from '../test/support/servers/start-replicated.js';
 import {contendedRows} from './contended-rows.js';
 import {median, nowMs, type Goal, type Line} from './figures.js';
 import {overload, waitingProcesses} from './load-rows.js';
+import {ordinaryChecks, ordinaryLocks} from './ordinary-rows.js';
 import {Servers, WorkerProcess, Workers} from './processes.js';
 import {rateChecks} from './rate-checks.js';
 import {alone, record, uncontended, type Row, type Run} from './run.js';
@@ -21,6 +22,10 @@ const PUB_SUB: Subject = {name: 'pub/sub'};
 const execute = promisify(execFile);
 
 export const rows: Readonly<Record<string, Row>> = {
+  'ordinary-locks': ordinaryLocks,
+
+  'ordinary-checks': ordinaryChecks,
+
   'server-locks': serverLocks,
 
   'server-checks': serverChecks,

@@ -20,7 +20,7 @@ export interface Row {
 }
 
 /** Two processes with the same code can differ by a tenth, so a close race needs several. */
-export const REPETITIONS = 3;
+const REPETITIONS = 3;
 
 /** One row of the benchmarks while it is measured. */
 export class Run {
@@ -94,8 +94,8 @@ export class Run {
   }
 
   /** Repeats a measurement that starts its own processes. */
-  async repeat(measure: () => Promise<void>): Promise<void> {
-    for (let left = this.isQuick ? 1 : REPETITIONS; left > 0; left -= 1) await measure();
+  async repeat(measure: () => Promise<void>, times: number = REPETITIONS): Promise<void> {
+    for (let left = this.isQuick ? 1 : times; left > 0; left -= 1) await measure();
   }
 
   /** Lets the subjects work in turns, in random order. A subject that fails is dropped. */

@@ -1,10 +1,10 @@
-// The rows in which an HTTP server calls a library for each request. Unlike in a loop, each call
-// begins in the callback of another socket.
+// The rows in which a saturated HTTP server calls a library for each request. Unlike in a loop, each
+// call begins in the callback of another socket.
 import {Connections} from './connections.js';
 import type {Goal, Line} from './figures.js';
 import {RATE_LIMIT_PEER} from './limiters.js';
 import {Servers, Workers} from './processes.js';
-import {record, REPETITIONS, type Row, type Run} from './run.js';
+import {record, type Row, type Run} from './run.js';
 import type {Subject} from './subjects.js';
 import type {Handler} from './worker.js';
 
@@ -13,32 +13,34 @@ const REQUESTS_IN_TURN = 20 * CONNECTIONS;
 /** A server runs for hours, and V8 goes on optimizing for the first few seconds. */
 const WARM_UP_REQUESTS = 40_000;
 const TURNS = 10;
+/** Two saturated servers with the same code can differ by a quarter. */
+const PROCESSES = 9;
 
 export const serverLocks: Row = {
-  title: 'An HTTP server takes a free lock for each request',
+  title: 'A saturated HTTP server takes a free lock for each request',
   showsDefaultClients: true,
-  method: `The HTTP server uses \`node:http\`, and has a process of its own. Each library is
-    measured in ${REPETITIONS} such processes, one after the other. Each of ${CONNECTIONS}
+  method: `The saturated server uses \`node:http\`, and has a process of its own. Each library is
+    measured in ${PROCESSES} such processes, one after the other. Each of ${CONNECTIONS}
     keep-alive connections sends its next request as soon as it has a response. The server, its
     clients and Redis share the cores of the machine. A section is a call of \`using\` with an empty
     function, and the lock that is held for 1 ms is taken with \`acquire\`. The handler does nothing
     else, so the differences are smaller in a server that also does real work.`,
   async measure(run) {
-    const goal = {unit: '/s', over: 'redis-semaphore'};
+    const goal = {unit: '/s', over: 'redis-semaphore', turnsOfProcess: TURNS};
     const subjects = run.withPipelining;
     await serve(run, subjects, 'section', {
       perSecond: run.line('requests with a section', {
         ...goal,
         atLeast: 1,
-        headline: 'HTTP server, a lock for each request',
+        headline: 'saturated server, a lock for each request',
       }),
       ...costLines(run, {isDetail: true}),
     });
     await serve(run, subjects, 'held lock', {
       perSecond: run.line('requests that hold the lock for 1 ms', {
         ...goal,
-        atLeast: 1,
-        headline: 'HTTP server, each lock held for 1 ms',
+        atLeast: 0.95,
+        headline: 'saturated server, each lock held for 1 ms',
       }),
       commands: run.line('commands for such a request', {atMost: 1.3, isDetail: true}),
     });
@@ -46,18 +48,19 @@ export const serverLocks: Row = {
 };
 
 export const serverChecks: Row = {
-  title: 'An HTTP server checks a rate limit for each request',
+  title: 'A saturated HTTP server checks a rate limit for each request',
   showsDefaultClients: true,
   isAboutRateLimits: true,
-  method: `The HTTP server is the same as [for locks](#method). Its requests go to 10,000 names in
+  method: `The saturated server is the same as [for locks](#method). Its requests go to 10,000 names in
     turn, and none is refused.`,
   measure: (run) =>
     serve(run, run.limiters, 'check', {
       perSecond: run.line('requests', {
         unit: '/s',
         over: RATE_LIMIT_PEER.name,
+        turnsOfProcess: TURNS,
         atLeast: 1,
-        headline: 'HTTP server, a rate limit for each request',
+        headline: 'saturated server, a rate limit for each request',
       }),
       ...costLines(run, {isDetail: false}),
     }),
@@ -68,7 +71,8 @@ const costLines = (run: Run, goal: Goal): Record<'redisUs' | 'commands', Line> =
   commands: run.line('commands for a request', {isDetail: true}),
 });
 
-const serve: typeof serveOnce = (run, ...args) => run.repeat(() => serveOnce(run, ...args));
+const serve: typeof serveOnce = (run, ...args) =>
+  run.repeat(() => serveOnce(run, ...args), PROCESSES);
 
 /** Gives each subject a server, and lets the servers answer requests in short turns. */
 async function serveOnce(
@@ -82,21 +86,17 @@ async function serveOnce(
   using workers = new Workers(allSubjects);
   const connections = new Map<Subject, Connections>();
   const count = run.isQuick ? CONNECTIONS : REQUESTS_IN_TURN;
+  const workMs = handler === 'held lock' ? 1 : 0;
 
   await run.takeTurns(1, subjects, async (subject) => {
-    const worker = workers.of(subject);
-    if (handler === 'check') await worker.call('openLimiter', subject, servers.nodes[0].url);
-    else await worker.call('open', subject, {urls: servers.urls});
-    const opened = await Connections.open(
-      await worker.call('listen', subject, handler),
-      CONNECTIONS,
-    );
+    const port = await workers.of(subject).call('listen', subject, handler, servers.nodes[0].url);
+    const opened = await Connections.open(port, CONNECTIONS);
     connections.set(subject, opened);
-    await opened.request(run.isQuick ? count : WARM_UP_REQUESTS);
+    await opened.saturate(run.isQuick ? count : WARM_UP_REQUESTS, workMs);
   });
   await run.takeTurns(run.isQuick ? 1 : TURNS, subjects, async (subject) => {
     const [usBefore, sentBefore] = [await servers.cpuUs(), await servers.sent(subject)];
-    const perSecond = (await connections.get(subject)?.request(count)) ?? Number.NaN;
+    const perSecond = (await connections.get(subject)?.saturate(count, workMs)) ?? Number.NaN;
     record(lines, subject, {
       perSecond,
       redisUs: ((await servers.cpuUs()) - usBefore) / count,

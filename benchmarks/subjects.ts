@@ -42,6 +42,9 @@ export const withUsing = (library: Subject): Subject => ({
 /** Shows what the network alone costs an acquire and a release. */
 export const TWO_PINGS: Subject = {name: 'two pings'};
 
+/** Shows what a request to the HTTP server costs by itself. */
+export const NO_LIBRARY: Subject = {name: 'no library'};
+
 export interface Settings {
   readonly ttlMs: number;
   readonly timeoutMs: number;

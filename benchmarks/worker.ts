@@ -1,13 +1,11 @@
 // A process that uses locks for a benchmark. processes.ts calls the methods of `Worker` by message.
 import {Redis, type RedisOptions} from 'ioredis';
-import {once} from 'node:events';
-import {createServer} from 'node:http';
-import type {AddressInfo} from 'node:net';
 import {setTimeout as delay} from 'node:timers/promises';
 
 import {nowMs, percentile} from './figures.js';
+import {startServer, type Handle} from './http-server.js';
 import {NEVER_REACHED, openLimiter, type Check, type Limiter} from './limiters.js';
-import {open, type Held, type Locks, type Settings, type Subject} from './subjects.js';
+import {NO_LIBRARY, open, type Held, type Locks, type Settings, type Subject} from './subjects.js';
 
 export interface Setup {
   readonly urls: readonly string[];
@@ -138,19 +136,17 @@ export class Worker {
   }
 
   /** Starts an HTTP server, which runs until the process ends. @returns its port */
-  async listen(subject: Subject, handler: Handler): Promise<number> {
-    const handle = this.#handlerOf(subject, handler);
-    // The connections are idle while other subjects have their turn.
-    const server = createServer({keepAliveTimeout: 600_000}, (_request, response) => {
-      this.#count += 1;
-      handle(this.#count).then(
-        () => response.end(),
-        (error: unknown) =>
-          response.writeHead(500, encodeURI(String(error)), {'content-length': 0}).end(),
-      );
-    });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    return (server.address() as AddressInfo).port;
+  async listen(subject: Subject, handler: Handler, url: string): Promise<number> {
+    if (subject.name === NO_LIBRARY.name) return startServer((_request, work) => work());
+    if (handler === 'check') await this.openLimiter(subject, url);
+    else await this.open(subject, {urls: [url]});
+    return startServer(this.#handlerOf(subject, handler));
+  }
+
+  /** The CPU time in µs that all threads of this process have used. */
+  async cpuUs(): Promise<number> {
+    const {user, system} = process.cpuUsage();
+    return user + system;
   }
 
   /** Opens many instances of a library for `waitForever`, each with its own client. */
@@ -344,21 +340,22 @@ export class Worker {
     return (user + system) / 10 / (performance.now() - startedAt);
   }
 
-  #handlerOf(subject: Subject, handler: Handler): (request: number) => Promise<unknown> {
+  #handlerOf(subject: Subject, handler: Handler): Handle {
     if (handler === 'check') {
       const check = this.#checkOf(NEVER_REACHED);
-      return async (request) => {
+      return async (request, work) => {
         const isAllowed = await check(nameOfUser(request % USERS_OF_SERVER));
         if (!isAllowed) throw new Error('A check was refused');
+        await work();
       };
     }
     const locks = this.#of(subject);
     if (handler === 'section') {
-      return async (request) => locks.using?.(nameOfUser(request), async () => {});
+      return async (request, work) => locks.using?.(nameOfUser(request), work);
     }
-    return async (request) => {
+    return async (request, work) => {
       const lock = await locks.acquire(nameOfUser(request));
-      await delay(1);
+      await work();
       await lock.release();
     };
   }
