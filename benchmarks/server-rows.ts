@@ -14,7 +14,7 @@ const REQUESTS_IN_TURN = 20 * CONNECTIONS;
 const WARM_UP_REQUESTS = 40_000;
 const TURNS = 10;
 /** Two saturated servers with the same code can differ by a quarter. */
-const PROCESSES = 9;
+const PROCESSES = 7;
 
 export const serverLocks: Row = {
   title: 'A saturated HTTP server takes a free lock for each request',
