@@ -203,7 +203,8 @@ function* problemsOfLaterCalls(later: readonly Made[], expected: Expected): Iter
   }
 }
 
-const isWarning = ({kind}: Notice): boolean => kind === 'warning';
+const isAboutTerm = ({text}: Notice): boolean => text.startsWith('HOLDFAST_TERM');
+const isWarning = (notice: Notice): boolean => notice.kind === 'warning' && !isAboutTerm(notice);
 
 function* problemsOfWarnings(
   notices: readonly Notice[],
@@ -215,6 +216,10 @@ function* problemsOfWarnings(
   const least = warnings === 'one' && !earlierNotices.some(isWarning) ? 1 : 0;
   const most = {none: 0, one: 1, 'at most one': 1, any: Infinity}[warnings];
   if (count < least || count > most) yield `Expected warnings: ${warnings}, but got ${count}.`;
+
+  // A trouble that may cause a warning can also end a term, which gets a warning of its own.
+  const aboutTerms = notices.filter(isAboutTerm).length;
+  if (aboutTerms > most) yield `Expected warnings: ${warnings}, but got ${aboutTerms} about terms.`;
 }
 
 function* problemsOfEvents(notices: readonly Notice[], made: readonly Made[]): Iterable<string> {
