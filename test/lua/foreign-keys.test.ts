@@ -231,6 +231,16 @@ describe('a key of the application beside a lock', () => {
     });
   }
 
+  it('is not the set of readers that an early build has left without a TTL', async () => {
+    const name = newName();
+    const key = `{${keyOf(name)}}:readers`;
+    await redis.zadd(key, 1_698_220_655_123, 'Zk3v-9Qa_x1B1f.mjl8x2k0');
+
+    await CALLS.read(name);
+
+    expect(await redis.exists(key)).to.equal(0);
+  });
+
   it('keeps its holder if it is a lock, and the lock beside it is stolen', async () => {
     await using lock = await locker.acquire('{shop}:doc:readers');
 
