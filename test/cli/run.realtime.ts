@@ -36,9 +36,10 @@ describe('holdfast run', function () {
   });
 
   afterEach(() => {
-    // A command that outlived its test would hold up the end of the tests.
-    for (const {stdout} of started.splice(0)) {
+    // A command that outlived its test, or a stopped holdfast, would hold up the end of the tests.
+    for (const {child, stdout} of started.splice(0)) {
       for (const pid of pidsIn(stdout)) if (isRunning(pid)) process.kill(pid, 'SIGKILL');
+      child.kill('SIGCONT');
     }
   });
 
@@ -249,11 +250,24 @@ describe('holdfast run', function () {
       await until(() => pidsIn(one.stdout).every((pid) => !isRunning(pid)));
     });
 
-    it('that stops it: stops the command too, which does not continue without the lock', async () => {
+    it('that stops it: stops the command too, until SIGCONT continues both', async () => {
+      const one = await runOn([newName(), '--ttl', '1m']);
+      const pids = [Number(one.child.pid), ...pidsIn(one.stdout)];
+
+      one.child.kill('SIGTSTP');
+      await until(() => pids.every((pid) => isStopped(pid)));
+      one.child.kill('SIGCONT');
+      await until(() => pids.every((pid) => !isStopped(pid)));
+      one.child.kill('SIGTERM');
+
+      expect(await one.ended).to.equal(143);
+    });
+
+    it('that stops it until the lock expires: the command does not continue', async () => {
       const name = newName();
       const script =
         'echo pid $$; trap "echo told; exit" TERM; while :; do echo tick; sleep 0.05; done';
-      const one = await runOn([name, '--ttl', '400ms'], ['sh', '-c', script]);
+      const one = await runOn([name, '--ttl', '2s'], ['sh', '-c', script]);
 
       one.child.kill('SIGTSTP');
       // A SIGCONT that comes before the process has stopped itself would leave it stopped.
