@@ -2,8 +2,11 @@ import {once} from 'node:events';
 import type {Server, ServerResponse} from 'node:http';
 import {Server as TcpServer, type Socket} from 'node:net';
 
-/** How long a client may still send a request on a connection that is idle when the stop begins. */
-const IDLE_MS = 1000;
+/**
+ * During the stop, idle connections are closed this long after the latest reply. Node.js lets its
+ * clients reuse a connection for 5 s, so an earlier close could cut off a request on its way.
+ */
+const IDLE_MS = 6000;
 
 /**
  * Call this before the server listens. The returned function stops the server, and resolves when
@@ -17,11 +20,15 @@ export function prepareStop(server: Server): (limitMs: number) => Promise<void> 
     socket.once('close', () => sockets.delete(socket));
   });
 
+  let idleTimer: NodeJS.Timeout | undefined;
   const responses = new Set<ServerResponse>();
   server.prependListener('request', (_, response) => {
     if (!server.listening) endKeepAlive(response);
     responses.add(response);
-    response.once('close', () => responses.delete(response));
+    response.once('close', () => {
+      responses.delete(response);
+      idleTimer?.refresh();
+    });
   });
 
   function closeIdle(): void {
@@ -35,7 +42,7 @@ export function prepareStop(server: Server): (limitMs: number) => Promise<void> 
     // requests, and so cut off a request that is already on its way.
     TcpServer.prototype.close.call(server);
     for (const response of responses) endKeepAlive(response);
-    setInterval(closeIdle, IDLE_MS).unref();
+    idleTimer = setTimeout(closeIdle, IDLE_MS).unref();
     setTimeout(() => server.closeAllConnections(), limitMs).unref();
     await once(server, 'close');
   };

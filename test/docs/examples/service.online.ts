@@ -103,7 +103,7 @@ describe('the example of a whole service', function () {
     await using deployment = await ServiceDeployment.create(example());
     const service = await deployment.start();
     await service.npm.printed(LEADS);
-    // A connection that was opened in advance must not delay the shutdown.
+    // A connection that was opened in advance must not block the shutdown.
     const unused = connect(service.port, '127.0.0.1').on('error', () => {});
     await once(unused, 'connect');
     const client = connect(service.port, '127.0.0.1');

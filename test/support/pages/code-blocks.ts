@@ -80,7 +80,7 @@ function blocksOf(page: string): readonly Omit<CodeBlock, 'needsPackages'>[] {
   });
 }
 
-function exampleOf(path: string): Omit<CodeBlock, 'needsPackages'> {
+export function exampleOf(path: string): Omit<CodeBlock, 'needsPackages'> {
   const place = EXAMPLES + path;
   return {place, file: basename(path), code: read(place), line: 1, isRun: false};
 }
