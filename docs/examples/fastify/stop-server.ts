@@ -3,10 +3,10 @@ import type {Server, ServerResponse} from 'node:http';
 import {Server as TcpServer, type Socket} from 'node:net';
 
 /**
- * During the stop, idle connections are closed this long after the latest reply. Node.js lets its
- * clients reuse a connection for 5 s, so an earlier close could cut off a request on its way.
+ * How long an idle connection stays open during the stop, and can still bring a request. By default,
+ * Node.js lets clients reuse a connection for 5 s, so an earlier close could cut off a request.
  */
-const IDLE_MS = 6000;
+export const IDLE_MS = 6000;
 
 /**
  * Call this before the server listens. The returned function stops the server, and resolves when
@@ -27,12 +27,15 @@ export function prepareStop(server: Server): (limitMs: number) => Promise<void> 
     responses.add(response);
     response.once('close', () => {
       responses.delete(response);
-      idleTimer?.refresh();
+      // A stream that began before the stop leaves an idle connection, which needs its full time.
+      if (response.getHeader('connection') !== 'close') idleTimer?.refresh();
     });
   });
 
   function closeIdle(): void {
-    server.closeIdleConnections();
+    // Node.js takes a connection for idle once its reply has ended, even if the client still reads.
+    const isSending = [...responses].some((response) => response.writableEnded);
+    if (!isSending) server.closeIdleConnections();
     // Browsers and proxies open connections in advance, which Node.js does not count as idle.
     for (const socket of sockets) if (socket.bytesRead === 0) socket.destroy();
   }
@@ -42,7 +45,7 @@ export function prepareStop(server: Server): (limitMs: number) => Promise<void> 
     // requests, and so cut off a request that is already on its way.
     TcpServer.prototype.close.call(server);
     for (const response of responses) endKeepAlive(response);
-    idleTimer = setTimeout(closeIdle, IDLE_MS).unref();
+    idleTimer = setInterval(closeIdle, IDLE_MS).unref();
     setTimeout(() => server.closeAllConnections(), limitMs).unref();
     await once(server, 'close');
   };

@@ -6,7 +6,7 @@ import {createApi, MAX_REQUEST_MS} from './api.js';
 import {chat} from './chat.js';
 import {logRarely} from './log.js';
 import {standInChat} from './stand-in-model.js';
-import {prepareStop} from './stop-server.js';
+import {IDLE_MS, prepareStop} from './stop-server.js';
 
 const redis = new Redis(process.env.REDIS_URL ?? 'redis://localhost:6379');
 redis.on('error', (error) => logRarely('Redis', error));
@@ -20,6 +20,6 @@ console.log(`listening on port ${port}`);
 
 await new Promise((resolve) => process.on('SIGTERM', resolve).on('SIGINT', resolve));
 // Running answers finish first, because they still need the locker to settle their cost.
-await stopServer(MAX_REQUEST_MS);
+await stopServer(IDLE_MS + MAX_REQUEST_MS);
 await locker.close({waitMs: 5000});
 redis.disconnect();

@@ -11,6 +11,7 @@ import {transpilePages} from '../../support/pages/compiled-pages.js';
 /** For how long a server of Node.js lets its clients keep an idle connection, by default. */
 const KEEP_ALIVE_MS = 5000;
 const LIMIT_MS = 30_000;
+const GET = 'GET / HTTP/1.1\r\nHost: shop\r\n\r\n';
 
 describe('stop-server.ts of the examples', () => {
   let prepareStop: (server: Server) => (limitMs: number) => Promise<void>;
@@ -37,10 +38,15 @@ describe('stop-server.ts of the examples', () => {
     server.close().closeAllConnections();
   });
 
+  const openConnection = (): Socket =>
+    connect((server.address() as AddressInfo).port, '127.0.0.1').resume();
+
   /** Sends a request on a keep-alive connection, and resolves when the headers have been replied. */
-  async function beginResponse(): Promise<{response: ServerResponse; socket: Socket}> {
-    const client = connect((server.address() as AddressInfo).port, '127.0.0.1').resume();
-    client.write('GET / HTTP/1.1\r\nHost: shop\r\n\r\n');
+  async function beginResponse(
+    client = openConnection(),
+    request = GET,
+  ): Promise<{response: ServerResponse; socket: Socket}> {
+    client.write(request);
     const [{socket}, response] = await once(server, 'request');
     response.flushHeaders();
     return {response, socket};
@@ -76,6 +82,53 @@ describe('stop-server.ts of the examples', () => {
       await stopped;
     });
   }
+
+  it('keeps an idle connection no longer because another connection of a pool is used', async () => {
+    const client = openConnection();
+    await once((await beginResponse(client)).response.end(), 'close');
+    const idle = await beginResponse();
+    await once(idle.response.end(), 'close');
+
+    const stopped = stop(LIMIT_MS);
+    await clock.advance(4000);
+    await once((await beginResponse(client)).response.end(), 'close');
+    await clock.advance(3000);
+
+    expect(idle.socket.destroyed).to.equal(true);
+    await stopped;
+  });
+
+  it('closes a connection whose upload ends long after an early reply', async () => {
+    const client = openConnection();
+    const upload = 'POST / HTTP/1.1\r\nHost: shop\r\nContent-Length: 1\r\n\r\n';
+    const {response, socket} = await beginResponse(client, upload);
+    await once(response.end(), 'close');
+
+    const stopped = stop(LIMIT_MS);
+    await clock.advance(8000);
+    client.write('x');
+    await once(response.req, 'end');
+    await clock.advance(7000);
+
+    expect(socket.destroyed).to.equal(true);
+    await stopped;
+  });
+
+  it('lets a slow client read a large reply to its end', async () => {
+    const client = openConnection().pause();
+    const {response, socket} = await beginResponse(client);
+    // More than the buffers of the system take.
+    response.end(Buffer.alloc(64 * 1024 * 1024));
+
+    const stopped = stop(LIMIT_MS);
+    await clock.advance(10_000);
+    expect(socket.destroyed).to.equal(false);
+    client.resume();
+    await once(response, 'close');
+
+    await expectClosedAfterKeepAlive(socket);
+    await stopped;
+  });
 
   it('cuts off a stream at the limit', async () => {
     const {socket} = await beginResponse();

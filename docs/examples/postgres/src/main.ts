@@ -9,11 +9,11 @@ import {createHttpServer} from './http.js';
 import {numberInvoicesAsLeader} from './invoices.js';
 import {logError} from './log.js';
 import {createSellSeat} from './seats.js';
-import {prepareStop} from './stop-server.js';
+import {IDLE_MS, prepareStop} from './stop-server.js';
 
-// How long running work may take after SIGTERM. Keep this time longer than `timeoutMs` plus
-// `maxHoldMs` in seats.ts, and shorter than the time after which your platform kills the process.
-const SHUTDOWN_MS = 25_000;
+// How long work may go on after SIGTERM. A request can still begin during `IDLE_MS`, and then take
+// `timeoutMs` plus `maxHoldMs` of seats.ts. Let your platform wait longer than this time.
+const SHUTDOWN_MS = IDLE_MS + 25_000;
 
 // Shorter than the default of 10 s, so that a pause of a few seconds is enough to lose a lock.
 const TTL_MS = 2000;
