@@ -165,6 +165,25 @@ describe('a locker that closes without waitMs', () => {
       expect(job.isDone).to.equal(true);
     });
 
+    // Node.js runs a timer of 2 ** 31 ms or more at once.
+    for (const ms of [2 ** 31, Infinity]) {
+      for (const [option, options, closeOptions] of [
+        ['resignGraceMs', {resignGraceMs: ms}, {}],
+        ['waitMs', {}, {waitMs: ms}],
+      ] as const) {
+        it(`keeps the leadership until the work ends, with a ${option} of ${ms}`, async () => {
+          const job = await lead(options);
+
+          const closing = close(closeOptions);
+          await nodes.clock.advance(13_000);
+
+          expect(await isHeld()).to.equal(true);
+          await nodes.clock.until(closing);
+          expect(job.isDone).to.equal(true);
+        });
+      }
+    }
+
     const limits = [
       ['when resignGraceMs is over', {resignGraceMs: 12_000}, {}, 12_000],
       ['after 10 s if resignGraceMs was not set', {}, {}, 10_000],

@@ -35,4 +35,29 @@ describe('a leader that resigns inside its function', () => {
 
     expect(warnings).to.deep.equal([]);
   });
+
+  // Node.js runs a timer of 2 ** 31 ms or more at once.
+  for (const resignGraceMs of [2 ** 31, Infinity]) {
+    it(`has no successor until it returns, with a grace period of ${resignGraceMs} ms`, async () => {
+      using clock = new VirtualClock().install();
+      const redis = new MemoryRedis({clock});
+      const lockers = [new Locker(redis), new Locker(redis)];
+      const steps: string[] = [];
+
+      const campaigns = lockers.map((locker) =>
+        new LeaderElection(locker, 'indexer', {resignGraceMs, pauseMs: 600_000}).run(
+          async (term) => {
+            steps.push('begins');
+            void term.resign();
+            await new Promise((resolve) => void setTimeout(resolve, 40_000));
+            steps.push('returns');
+          },
+        ),
+      );
+      await clock.advance(90_000);
+      await clock.until(Promise.all([...lockers.map((locker) => locker.close()), ...campaigns]));
+
+      expect(steps).to.deep.equal(['begins', 'returns', 'begins', 'returns']);
+    });
+  }
 });

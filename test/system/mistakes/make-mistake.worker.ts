@@ -7,3 +7,4 @@ const data = MISTAKES[process.env['MISTAKE'] ?? '']?.changes ?? [];
 register('../../support/change-library.js', import.meta.url, {data});
 // Mocha would load the library with `require`, which does not use the hook.
 await import('holdfast');
+await import('holdfast/election');
