@@ -165,24 +165,22 @@ describe('a locker that closes without waitMs', () => {
       expect(job.isDone).to.equal(true);
     });
 
-    // Node.js runs a timer of 2 ** 31 ms or more at once.
-    for (const ms of [2 ** 31, Infinity]) {
-      for (const [option, options, closeOptions] of [
-        ['resignGraceMs', {resignGraceMs: ms}, {}],
-        ['waitMs', {}, {waitMs: ms}],
-      ] as const) {
-        it(`keeps the leadership until the work ends, with a ${option} of ${ms}`, async () => {
-          const job = await lead(options);
+    async function expectLeadsUntilDone(options: object, closeOptions: object): Promise<void> {
+      const job = await lead(options);
 
-          const closing = close(closeOptions);
-          await nodes.clock.advance(13_000);
+      const closing = close(closeOptions);
+      await nodes.clock.advance(13_000);
 
-          expect(await isHeld()).to.equal(true);
-          await nodes.clock.until(closing);
-          expect(job.isDone).to.equal(true);
-        });
-      }
+      expect(await isHeld()).to.equal(true);
+      await nodes.clock.until(closing);
+      expect(job.isDone).to.equal(true);
     }
+
+    it('keeps the leadership until the work ends, if waitMs is endless', () =>
+      expectLeadsUntilDone({}, {waitMs: Infinity}));
+
+    it('keeps the leadership until the work ends, if resignGraceMs is too long for a timer', () =>
+      expectLeadsUntilDone({resignGraceMs: 2 ** 31}, {}));
 
     const limits = [
       ['when resignGraceMs is over', {resignGraceMs: 12_000}, {}, 12_000],

@@ -36,9 +36,8 @@ describe('a leader that resigns inside its function', () => {
     expect(warnings).to.deep.equal([]);
   });
 
-  // Node.js runs a timer of 2 ** 31 ms or more at once.
-  for (const resignGraceMs of [2 ** 31, Infinity]) {
-    it(`has no successor until it returns, with a grace period of ${resignGraceMs} ms`, async () => {
+  it('has no successor until it returns, if its grace period is too long for a timer', async () => {
+    for (const resignGraceMs of [2 ** 31, Infinity]) {
       using clock = new VirtualClock().install();
       const redis = new MemoryRedis({clock});
       const lockers = [new Locker(redis), new Locker(redis)];
@@ -58,6 +57,6 @@ describe('a leader that resigns inside its function', () => {
       await clock.until(Promise.all([...lockers.map((locker) => locker.close()), ...campaigns]));
 
       expect(steps).to.deep.equal(['begins', 'returns', 'begins', 'returns']);
-    });
-  }
+    }
+  });
 });

@@ -2,11 +2,8 @@ import {once} from 'node:events';
 import type {Server, ServerResponse} from 'node:http';
 import {Server as TcpServer, type Socket} from 'node:net';
 
-/**
- * How long an idle connection stays open during the stop, and can still bring a request. By default,
- * Node.js lets clients reuse a connection for 5 s, so an earlier close could cut off a request.
- */
-export const IDLE_MS = 6000;
+/** How long a client may still send a request on a connection that is idle when the stop begins. */
+const IDLE_MS = 1000;
 
 /**
  * Call this before the server listens. The returned function stops the server, and resolves when
@@ -20,22 +17,15 @@ export function prepareStop(server: Server): (limitMs: number) => Promise<void> 
     socket.once('close', () => sockets.delete(socket));
   });
 
-  let idleTimer: NodeJS.Timeout | undefined;
   const responses = new Set<ServerResponse>();
   server.prependListener('request', (_, response) => {
     if (!server.listening) endKeepAlive(response);
     responses.add(response);
-    response.once('close', () => {
-      responses.delete(response);
-      // A stream that began before the stop leaves an idle connection, which needs its full time.
-      if (response.getHeader('connection') !== 'close') idleTimer?.refresh();
-    });
+    response.once('close', () => responses.delete(response));
   });
 
   function closeIdle(): void {
-    // Node.js takes a connection for idle once its reply has ended, even if the client still reads.
-    const isSending = [...responses].some((response) => response.writableEnded);
-    if (!isSending) server.closeIdleConnections();
+    server.closeIdleConnections();
     // Browsers and proxies open connections in advance, which Node.js does not count as idle.
     for (const socket of sockets) if (socket.bytesRead === 0) socket.destroy();
   }
@@ -45,7 +35,7 @@ export function prepareStop(server: Server): (limitMs: number) => Promise<void> 
     // requests, and so cut off a request that is already on its way.
     TcpServer.prototype.close.call(server);
     for (const response of responses) endKeepAlive(response);
-    idleTimer = setInterval(closeIdle, IDLE_MS).unref();
+    setInterval(closeIdle, IDLE_MS).unref();
     setTimeout(() => server.closeAllConnections(), limitMs).unref();
     await once(server, 'close');
   };
