@@ -2,8 +2,11 @@ import {once} from 'node:events';
 import type {Server, ServerResponse} from 'node:http';
 import {Server as TcpServer, type Socket} from 'node:net';
 
-/** How long a client may still send a request on a connection that is idle when the stop begins. */
-const IDLE_MS = 1000;
+/**
+ * How long a client may still send a request on a connection that is idle when the stop begins. By
+ * default, Node.js tells its clients that they may reuse a connection for 5 s.
+ */
+export const IDLE_MS = 6000;
 
 /**
  * Call this before the server listens. The returned function stops the server, and resolves when
@@ -28,6 +31,8 @@ export function prepareStop(server: Server): (limitMs: number) => Promise<void> 
     server.closeIdleConnections();
     // Browsers and proxies open connections in advance, which Node.js does not count as idle.
     for (const socket of sockets) if (socket.bytesRead === 0) socket.destroy();
+    // A stream that began before the stop leaves an idle connection when it ends.
+    setTimeout(closeIdle, 1000).unref();
   }
 
   return async (limitMs) => {
@@ -35,7 +40,7 @@ export function prepareStop(server: Server): (limitMs: number) => Promise<void> 
     // requests, and so cut off a request that is already on its way.
     TcpServer.prototype.close.call(server);
     for (const response of responses) endKeepAlive(response);
-    setInterval(closeIdle, IDLE_MS).unref();
+    setTimeout(closeIdle, IDLE_MS).unref();
     setTimeout(() => server.closeAllConnections(), limitMs).unref();
     await once(server, 'close');
   };

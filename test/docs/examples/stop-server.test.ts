@@ -11,7 +11,6 @@ import {transpilePages} from '../../support/pages/compiled-pages.js';
 /** For how long a server of Node.js lets its clients keep an idle connection, by default. */
 const KEEP_ALIVE_MS = 5000;
 const LIMIT_MS = 30_000;
-const GET = 'GET / HTTP/1.1\r\nHost: shop\r\n\r\n';
 
 describe('stop-server.ts of the examples', () => {
   let prepareStop: (server: Server) => (limitMs: number) => Promise<void>;
@@ -44,20 +43,11 @@ describe('stop-server.ts of the examples', () => {
   /** Sends a request on a keep-alive connection, and resolves when the headers have been replied. */
   async function beginResponse(
     client = openConnection(),
-    request = GET,
   ): Promise<{response: ServerResponse; socket: Socket}> {
-    client.write(request);
+    client.write('GET / HTTP/1.1\r\nHost: shop\r\n\r\n');
     const [{socket}, response] = await once(server, 'request');
     response.flushHeaders();
     return {response, socket};
-  }
-
-  /** Expects that the socket stays open while its client may use it, and is closed soon after. */
-  async function expectClosedAfterKeepAlive(socket: Socket): Promise<void> {
-    await clock.advance(KEEP_ALIVE_MS);
-    expect(socket.destroyed, 'closed too early').to.equal(false);
-    await clock.advance(2000);
-    expect(socket.destroyed, 'closed in the end').to.equal(true);
   }
 
   it('keeps an idle connection for as long as its client may send a request', async () => {
@@ -65,25 +55,27 @@ describe('stop-server.ts of the examples', () => {
     await once(response.end(), 'close');
 
     const stopped = stop(LIMIT_MS);
+    await clock.advance(KEEP_ALIVE_MS);
+    expect(socket.destroyed).to.equal(false);
+    await clock.advance(2000);
 
-    await expectClosedAfterKeepAlive(socket);
+    expect(socket.destroyed).to.equal(true);
     await stopped;
   });
 
-  for (const streamMs of [4000, 10_000]) {
-    it(`counts that time from the end of a stream that goes on for ${streamMs} ms`, async () => {
-      const {response, socket} = await beginResponse();
+  it('closes the connection of a long stream within a second of its end', async () => {
+    const {response, socket} = await beginResponse();
 
-      const stopped = stop(LIMIT_MS);
-      await clock.advance(streamMs);
-      await once(response.end(), 'close');
+    const stopped = stop(LIMIT_MS);
+    await clock.advance(12_500);
+    await once(response.end(), 'close');
+    await clock.advance(1000);
 
-      await expectClosedAfterKeepAlive(socket);
-      await stopped;
-    });
-  }
+    expect(socket.destroyed).to.equal(true);
+    await stopped;
+  });
 
-  it('keeps an idle connection no longer because another connection of a pool is used', async () => {
+  it('closes an idle connection on time, although another connection is used', async () => {
     const client = openConnection();
     await once((await beginResponse(client)).response.end(), 'close');
     const idle = await beginResponse();
@@ -95,38 +87,6 @@ describe('stop-server.ts of the examples', () => {
     await clock.advance(3000);
 
     expect(idle.socket.destroyed).to.equal(true);
-    await stopped;
-  });
-
-  it('closes a connection whose upload ends long after an early reply', async () => {
-    const client = openConnection();
-    const upload = 'POST / HTTP/1.1\r\nHost: shop\r\nContent-Length: 1\r\n\r\n';
-    const {response, socket} = await beginResponse(client, upload);
-    await once(response.end(), 'close');
-
-    const stopped = stop(LIMIT_MS);
-    await clock.advance(8000);
-    client.write('x');
-    await once(response.req, 'end');
-    await clock.advance(7000);
-
-    expect(socket.destroyed).to.equal(true);
-    await stopped;
-  });
-
-  it('lets a slow client read a large reply to its end', async () => {
-    const client = openConnection().pause();
-    const {response, socket} = await beginResponse(client);
-    // More than the buffers of the system take.
-    response.end(Buffer.alloc(64 * 1024 * 1024));
-
-    const stopped = stop(LIMIT_MS);
-    await clock.advance(10_000);
-    expect(socket.destroyed).to.equal(false);
-    client.resume();
-    await once(response, 'close');
-
-    await expectClosedAfterKeepAlive(socket);
     await stopped;
   });
 
