@@ -7,7 +7,8 @@ import {Database} from './database.js';
 const SCHEDULE = '* * * * *'; // every minute
 
 // A short run keeps the lock this long, so that a process that starts late does not repeat the run.
-// Choose more than a clock or a timer can be late, and less than the time between two runs.
+// Choose more than the difference between your clocks plus the longest delay of a timer, and less
+// than the time between two runs.
 const HOLD_MS = 30_000;
 
 @Injectable()
