@@ -58,6 +58,18 @@ describe('a locker that closes without waitMs', () => {
     return job;
   }
 
+  /** Closes the locker, and expects that its leader keeps the lock beyond the default limit. */
+  async function expectLeadsUntilDone(options: object, closeOptions: object): Promise<void> {
+    const job = await lead(options);
+
+    const closing = close(closeOptions);
+    await nodes.clock.advance(13_000);
+
+    expect(await isHeld()).to.equal(true);
+    await nodes.clock.until(closing);
+    expect(job.isDone).to.equal(true);
+  }
+
   it('tells an `await using` block to stop, and renews its lock until the block ends', async () => {
     const {lock, ended} = await beginBlock(5000);
     const events: string[] = [];
@@ -164,17 +176,6 @@ describe('a locker that closes without waitMs', () => {
       expect(await nodes.clock.until(closing)).to.be.within(13_900, 14_100);
       expect(job.isDone).to.equal(true);
     });
-
-    async function expectLeadsUntilDone(options: object, closeOptions: object): Promise<void> {
-      const job = await lead(options);
-
-      const closing = close(closeOptions);
-      await nodes.clock.advance(13_000);
-
-      expect(await isHeld()).to.equal(true);
-      await nodes.clock.until(closing);
-      expect(job.isDone).to.equal(true);
-    }
 
     it('keeps the leadership until the work ends, if waitMs is endless', () =>
       expectLeadsUntilDone({}, {waitMs: Infinity}));
