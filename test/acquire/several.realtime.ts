@@ -36,3 +36,19 @@ for (const layout of [oneNode, threeNodes, cluster]) {
     });
   });
 }
+
+// A very busy machine cannot release 9000 names in the 2 s for which `release` waits.
+describe('locks with the largest number of names', () => {
+  const lockers = lockersOn(oneNode);
+
+  it('are extended and released together', async () => {
+    const locks = await Promise.all(
+      Array.from({length: 9}, () => lockers.one.acquire(newNames(1000))),
+    );
+
+    await Promise.all(locks.map((lock) => lock.extend()));
+    const released = await Promise.all(locks.map((lock) => lock.release()));
+
+    expect(released).to.deep.equal(locks.map(() => true));
+  });
+});

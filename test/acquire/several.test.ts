@@ -179,18 +179,3 @@ describe('a lock on several resources', () => {
     expect(await (await alone.acquire(names)).release()).to.equal(true);
   });
 });
-
-describe('locks with the largest number of names', () => {
-  const lockers = lockersOn(oneNode);
-
-  it('are extended and released together', async () => {
-    const locks = await Promise.all(
-      Array.from({length: 9}, () => lockers.one.acquire(newNames(1000))),
-    );
-
-    await Promise.all(locks.map((lock) => lock.extend()));
-    const released = await Promise.all(locks.map((lock) => lock.release()));
-
-    expect(released).to.deep.equal(locks.map(() => true));
-  });
-});

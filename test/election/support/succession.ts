@@ -27,10 +27,10 @@ export function itReplacesLeaders(layout: Layout): void {
       await bystander.using(name, {ifBusy: 'skip'}, () => {});
     };
     const fences: number[] = [];
-    const nextLeader = async (): Promise<CandidateProcess> => {
+    const nextLeader = async ({timeoutMs = 15_000} = {}): Promise<CandidateProcess> => {
       const isNext = ({terms}: CandidateProcess): boolean =>
         (terms.at(-1) ?? 0) > (fences.at(-1) ?? 0);
-      await until(() => candidates.some((each) => isNext(each)), 15_000);
+      await until(() => candidates.some((each) => isNext(each)), timeoutMs);
       const leader = at(
         candidates.filter((each) => isNext(each)),
         0,
@@ -41,7 +41,8 @@ export function itReplacesLeaders(layout: Layout): void {
       return leader;
     };
 
-    const killed = await nextLeader();
+    // The first wait includes the start of the processes, which a busy machine delays.
+    const killed = await nextLeader({timeoutMs: 45_000});
     killed.child.kill('SIGKILL');
     await once(killed.child, 'exit');
     await expireLock();
