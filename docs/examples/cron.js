@@ -27,8 +27,7 @@ async function startMachine(name, lateMs) {
 async function runJob({name, locker}, minute) {
   const isDone = await locker.using(
     `report:${process.pid}`,
-    // Longer than the difference between the clocks plus the longest delay of a start, and shorter
-    // than the time between two runs.
+    // Longer than any machine is late, and short enough that a late hold ends before the next run.
     {ifBusy: 'skip', holdAtLeastMs: PERIOD_MS / 2},
     async () => {
       runs += 1;
