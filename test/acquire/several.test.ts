@@ -7,7 +7,7 @@ import {until} from '../support/until.js';
 import {lockersOn} from '../support/lockers.js';
 import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
-import {keyOf} from '../support/nodes.js';
+import {at, fenceKeyOf, keyOf} from '../support/nodes.js';
 import {cluster, oneNode, threeNodes} from '../support/topologies.js';
 
 /** Names with one hash tag, which may be locked together on a Cluster too. */
@@ -166,6 +166,22 @@ describe('a caller that waits for several resources', () => {
 });
 
 describe('a lock on several resources', () => {
+  it('has a fencing token above the highest counter, whichever resource has that counter', async () => {
+    const topology = await oneNode.get();
+    await using locker = new Locker(topology.connect());
+    // Far ahead of the server's clock, which would otherwise raise all counters to the same value.
+    const highest = 2 ** 52;
+
+    for (const position of [0, 1, 2]) {
+      const names = [newName('a'), newName('b'), newName('c')];
+      await at(topology.direct, 0).set(fenceKeyOf(at(names, position)), highest, 'PX', 60_000);
+
+      await using lock = await locker.acquire(names);
+
+      expect(lock.fence).to.be.above(highest);
+    }
+  });
+
   it('needs one hash tag for them on a Cluster, and only there', async () => {
     await using clustered = new Locker((await cluster.get()).connect());
     await using alone = new Locker((await oneNode.get()).connect());
