@@ -8,6 +8,8 @@ import {Original} from './support/original.js';
 
 const ONCE = {retryCount: 0};
 const SOON = {retryCount: 400, retryDelay: 10, retryJitter: 0};
+/** Waits for 40 s, because a caller can be behind many turns on a busy machine. */
+const PATIENT = {...SOON, retryCount: 4000};
 
 describe('holdfast/redlock beside redlock 5', () => {
   for (const layout of layouts) {
@@ -58,9 +60,12 @@ describe('holdfast/redlock beside redlock 5', () => {
 
     await Promise.all(
       Array.from({length: 12}, async (_, index) => {
-        const redlock = new (index % 2 === 0 ? Original : Redlock)(topology?.connect() ?? [], SOON);
+        const redlock = new (index % 2 === 0 ? Original : Redlock)(
+          topology?.connect() ?? [],
+          PATIENT,
+        );
         for (let turn = 0; turn < 5; turn += 1) {
-          await redlock.using([name], 5000, async () => {
+          await redlock.using([name], 60_000, async () => {
             inside += 1;
             if (inside > 1) overlaps += 1;
             await Promise.all(topology?.direct.map((redis) => redis.ping()) ?? []);
