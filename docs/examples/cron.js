@@ -27,7 +27,7 @@ async function startMachine(name, lateMs) {
 async function runJob({name, locker}, minute) {
   const isDone = await locker.using(
     `report:${process.pid}`,
-    // Longer than any machine is late, and short enough that a late hold ends before the next run.
+    // Longer than any machine is late, but even a late machine's lock ends before the next run.
     {ifBusy: 'skip', holdAtLeastMs: PERIOD_MS / 2},
     async () => {
       runs += 1;

@@ -7,8 +7,8 @@ import {Database} from './database.js';
 const SCHEDULE = '* * * * *'; // every minute
 
 // A short run keeps the lock this long, so that a process that starts late does not repeat the run.
-// Choose more than the longest delay with which a process asks Redis, because its clock differs or
-// because it is busy or starting. HOLD_MS plus that delay must fit between two runs.
+// Choose more than the difference between your clocks plus the longest delay with which a busy or
+// starting process asks Redis. HOLD_MS plus that sum must fit between two runs.
 const HOLD_MS = 30_000;
 
 @Injectable()
