@@ -1,8 +1,8 @@
 import {expect} from 'chai';
 import type {OnceOptions} from 'holdfast';
-import {AsyncLocalStorage} from 'node:async_hooks';
 
 import {MemoryNodes, type Process} from '../support/memory-nodes.js';
+import {DisposableStorage} from '../support/disposable-storage.js';
 import {rejectionOf} from '../support/rejection.js';
 
 const never = (): Promise<string> => new Promise(() => {});
@@ -67,7 +67,7 @@ describe('the callers of `once` in one process', () => {
   });
 
   it('do not fail because the caller whose work runs has left: the next runs its own work', async () => {
-    const request = new AsyncLocalStorage<string>();
+    using request = new DisposableStorage<string>();
     const leaving = new AbortController();
     const {signal} = leaving;
     const cancellable = (): Promise<string | undefined> =>
