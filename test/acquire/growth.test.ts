@@ -1,12 +1,13 @@
 import {expect} from 'chai';
 
 import {MemoryNodes} from '../support/memory-nodes.js';
+import {sweep} from '../support/sweeps.js';
 
 describe('a process that waits for many names', () => {
   const nodes = new MemoryNodes();
   const names = Array.from({length: 100}, (_, index) => `partition:${index}`);
 
-  for (const count of [1, 3]) {
+  for (const count of sweep([1, 3], (each) => each === 1)) {
     it(`keeps all its places in a few requests, on ${count} of the nodes`, async () => {
       const used = nodes.all.slice(0, count);
       const holder = nodes.start({ttlMs: 60_000}, used);

@@ -10,6 +10,7 @@ import {createClient, type RedisClientOptions} from 'redis';
 import {nodesOf} from '#internal/cli/redis/nodes.js';
 
 import {anyCharacter} from '../support/any-character.js';
+import {sweepOfRuns} from '../support/sweeps.js';
 
 interface Reading {
   readonly host: string | undefined;
@@ -192,7 +193,7 @@ describe('the command line, ioredis and redis', () => {
     fc.string({unit: anyCharacter, minLength: 1}),
     fc.string({unit: syntax, minLength: 1}),
   );
-  const RUNS = {seed: 1, numRuns: 500};
+  const RUNS = {seed: 1, numRuns: sweepOfRuns(500)};
 
   it('agree on a user and a password of any characters, if these are encoded', () => {
     const property = fc.property(text, text, fc.nat(15), (username, password, db) => {
@@ -231,8 +232,9 @@ describe('the command line, ioredis and redis', () => {
       expect(reading.password ?? '').to.equal(password);
     });
 
-    fc.assert(property, {...RUNS, numRuns: 5000});
-    expect(accepted).to.be.above(2000);
+    const numRuns = sweepOfRuns(5000);
+    fc.assert(property, {...RUNS, numRuns});
+    expect(accepted).to.be.above(0.4 * numRuns);
   });
 });
 

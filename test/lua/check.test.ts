@@ -5,6 +5,8 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 
+import {skipInSample} from '../support/sweeps.js';
+
 const check = fileURLToPath(new URL('../../../lua/check.mjs', import.meta.url));
 
 const HEADER = '-- Do something.\n--\n-- KEYS[1]  a key\n-- Returns  1\n';
@@ -56,7 +58,8 @@ describe('the Lua script checker', () => {
     }
   });
 
-  it('accepts the scripts of the library', () => {
+  it('accepts the scripts of the library', function () {
+    skipInSample(this);
     expect(run()).to.include({status: 0, stderr: ''});
   });
 });

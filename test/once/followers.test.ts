@@ -4,6 +4,7 @@ import type {OnceOptions} from 'holdfast';
 import {MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {DisposableStorage} from '../support/disposable-storage.js';
 import {rejectionOf} from '../support/rejection.js';
+import {skipInSample} from '../support/sweeps.js';
 
 const never = (): Promise<string> => new Promise(() => {});
 
@@ -84,7 +85,8 @@ describe('the callers of `once` in one process', () => {
     expect(await first).to.equal(signal.reason);
   });
 
-  it('do not all begin again when the oldest of them gives up', async () => {
+  it('do not all begin again when the oldest of them gives up', async function () {
+    skipInSample(this);
     const other = nodes.start({}, nodes.all.slice(0, 1));
     await other.acquire();
     const timers = globalThis.setTimeout;

@@ -414,11 +414,12 @@ describe('a rate limit', () => {
   });
 
   it('reaches its rate with a Redis that is 150 ms away', async () => {
-    for (const [options, least] of [
+    const cases = [
       [{limit: 100, windowMs: 1000}, 800],
       [{limit: 10, windowMs: 200}, 220],
       [{limit: 1, windowMs: 100}, 30],
-    ] as const) {
+    ] as const;
+    for (const [options, least] of sweep(cases, ([{limit}]) => limit === 10)) {
       using limit = new SimulatedLimit(options);
       const link = {requests: {delayMs: 75}, replies: {delayMs: 75}};
       const processes = [limit.process(options, link), limit.process(options, link)];
@@ -462,10 +463,11 @@ describe('a rate limit', () => {
 
   for (const hanging of sweep(['Redis', 'a process'] as const, (each) => each === 'Redis')) {
     it(`reaches its rate again within a second after ${hanging} has hung`, async () => {
-      for (const [options, least] of [
+      const cases = [
         [{limit: 10, windowMs: 1000}, 40],
         [{limit: 1, windowMs: 111}, 40],
-      ] as const) {
+      ] as const;
+      for (const [options, least] of sweep(cases, ([{limit}]) => limit === 10)) {
         using limit = new SimulatedLimit(options);
         const process = limit.process();
         void limit.calls(process, 1000);
@@ -600,7 +602,8 @@ describe('a rate limit', () => {
     }
   });
 
-  it('does not take many calls before one for a Redis that hangs', async () => {
+  it('does not take many calls before one for a Redis that hangs', async function () {
+    skipInSample(this);
     using limit = new SimulatedLimit({limit: 100_000, windowMs: 1000});
     const process = limit.process(undefined, {requests: {delayMs: 10}, replies: {delayMs: 10}});
     const calls = limit.calls(process, 5000);

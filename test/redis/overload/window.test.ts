@@ -2,6 +2,7 @@ import {expect} from 'chai';
 import {Locker, type LockerOptions, type RedisClient} from 'holdfast';
 import {Machine, MemoryRedis, VirtualClock} from 'holdfast/testing';
 
+import {skipInSample} from '../../support/sweeps.js';
 import {SlowServer} from './slow-server.js';
 
 describe('the throttle', () => {
@@ -75,7 +76,8 @@ describe('the throttle', () => {
       });
     }
 
-    it('whose round trip varies between 50 and 900 ms', async () => {
+    it('whose round trip varies between 50 and 900 ms', async function () {
+      skipInSample(this);
       let roundTripsMs = [2];
       let calls = 0;
       const nextMs = (): number => roundTripsMs[(calls += 1) % roundTripsMs.length] ?? 0;
@@ -85,7 +87,8 @@ describe('the throttle', () => {
       expect(await errorsOf(await load(200, 4))).to.deep.equal([]);
     });
 
-    it('that has moved much further away, also when more calls come later', async () => {
+    it('that has moved much further away, also when more calls come later', async function () {
+      skipInSample(this);
       let roundTripMs = 2;
       await start(
         connect(() => roundTripMs),

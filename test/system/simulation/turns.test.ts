@@ -57,13 +57,14 @@ describe('everybody gets a turn', function () {
 describe('hundreds of callers in one process', () => {
   const memory = new MemoryNodes();
   const count = 500;
+  const kinds = [
+    ['a lock', 'exclusive'],
+    ['a shared lock', 'shared'],
+    ['a permit', 1],
+  ] as const;
 
   for (const nodes of sweep([1, 3], (each) => each === 3)) {
-    for (const [what, wants] of [
-      ['a lock', 'exclusive'],
-      ['a shared lock', 'shared'],
-      ['a permit', 1],
-    ] as const) {
+    for (const [what, wants] of sweep(kinds, ([each]) => each === 'a lock')) {
       it(`send few requests while they wait for ${what} on ${nodes} node(s), and none when they time out together`, async () => {
         const [other, process] = [1, 2].map(() => memory.start({}, memory.all.slice(0, nodes)));
         if (other === undefined || process === undefined) return;

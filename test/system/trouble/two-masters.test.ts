@@ -8,7 +8,7 @@ import {LockTimeoutError} from 'holdfast';
 import {namesOf} from '../../support/listed.js';
 import {at} from '../../support/nodes.js';
 import {rejectionOf} from '../../support/rejection.js';
-import {sweep} from '../../support/sweeps.js';
+import {skipInSample, sweep} from '../../support/sweeps.js';
 import {Numbers} from '../../support/virtual/numbers.js';
 import {NO_PERMISSION, REPLICA} from '../../support/virtual/refusals.js';
 import {NAME, NAME_ELSEWHERE, Scene} from './support/scene.js';
@@ -112,7 +112,8 @@ describe('a call on a dead connection, on a Cluster in which another master stay
     expect(await outcomeAfterDeath(scene, scene.servers)).to.equal('locked');
   });
 
-  it('is served when a new client asks that replica for its role', async () => {
+  it('is served when a new client asks that replica for its role', async function () {
+    skipInSample(this);
     using scene = await usedCluster();
     // A virtual client sends a command without a key to the first server that is connected.
     scene.ownServer.network = {roundTripMs: [20, 20]};
@@ -120,7 +121,8 @@ describe('a call on a dead connection, on a Cluster in which another master stay
     expect(await outcomeAfterDeath(scene, [scene.ownServer])).to.equal('locked');
   });
 
-  it('is served when each try to leave the replica takes over a second', async () => {
+  it('is served when each try to leave the replica takes over a second', async function () {
+    skipInSample(this);
     using scene = await usedCluster();
     scene.otherServer.network = {roundTripMs: [400, 400]};
 
