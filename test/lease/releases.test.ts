@@ -4,7 +4,7 @@ import {rejectionOf} from '../support/rejection.js';
 import {Numbers} from '../support/virtual/numbers.js';
 import {NAME, NAME_ELSEWHERE, Scene} from '../system/trouble/support/scene.js';
 
-const OPTIONS = {ttlMs: 60_000, nodeTimeoutMs: 1000};
+const OPTIONS = {ttlMs: 60_000, nodeTimeoutMs: 8000};
 
 for (const topology of ['one node', 'three nodes'] as const) {
   describe(`a release with \`nodeTimeoutMs\`, on ${topology},`, () => {
