@@ -80,7 +80,9 @@ export class Clock {
 
   constructor(clocks: Clocks = clocksOfProcess()) {
     this.#clocks = clocks;
-    this.#aheadMs = clocks.wall() - clocks.monotonic();
+    // In the other order, `now` would take a pause between these two readings for a step.
+    const monotonicMs = clocks.monotonic();
+    this.#aheadMs = clocks.wall() - monotonicMs;
   }
 
   now(): number {
