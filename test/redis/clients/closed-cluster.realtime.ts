@@ -1,0 +1,23 @@
+import {clientOf} from '#internal/redis/clients/index.js';
+import {expect} from 'chai';
+
+import {closing} from '../../support/clients/closing.js';
+import {nodeRedisPackages} from '../../support/clients/packages.js';
+import {cluster} from '../../support/topologies.js';
+
+describe('a Cluster client that is destroyed just before holdfast sends `CLUSTER SLOTS`', () => {
+  for (const {title, createCluster} of nodeRedisPackages) {
+    it(`does not connect to the masters again, with ${title}`, async () => {
+      const {place} = await cluster.get();
+      const client = createCluster({rootNodes: place.urls.map((url) => ({url}))});
+      await client.on('error', () => {}).connect();
+      using _ = closing(() => client.destroy());
+
+      const lookup = clientOf(client).findMasters?.() ?? expect.fail();
+      client.destroy();
+      await lookup.catch(() => {});
+
+      expect(client.masters.length).to.equal(0);
+    });
+  }
+});
