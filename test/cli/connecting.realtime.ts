@@ -25,7 +25,7 @@ describe(`the command line with each of ${PACKAGES.join(', ')}`, () => {
     );
     for (const one of all) {
       expect(one.code, one.stderr).to.equal(69);
-      expect(one.stderr).to.contain(advice).and.not.contain('secret');
+      expect(one.stderr, one.stderr).to.contain(advice).and.not.contain('secret');
     }
   }
 
@@ -67,9 +67,9 @@ describe(`the command line with each of ${PACKAGES.join(', ')}`, () => {
       await certificate?.[Symbol.asyncDispose]();
     });
 
-    together('if the authority of the certificate is unknown', () =>
-      expectAdvice(`rediss://:secret@127.0.0.1:${tlsPort}`, 'NODE_EXTRA_CA_CERTS'),
-    );
+    // This test runs alone, because its TLS handshakes must end before the command line gives up.
+    it('if the authority of the certificate is unknown', () =>
+      expectAdvice(`rediss://:secret@127.0.0.1:${tlsPort}`, 'NODE_EXTRA_CA_CERTS'));
 
     together('if only one of the URL and the port has TLS', () =>
       Promise.all([
