@@ -93,6 +93,7 @@ async function deployCluster(shardCount: number): Promise<Deployment> {
       await call(at(replicas, 0), 'CLUSTER', 'FAILOVER');
     },
     async untilHealthy() {
+      await Promise.all(shards.map((shard) => reattachReplicas(shard)));
       await Promise.all(shards.map((shard) => untilReplicated(shard)));
       for (const server of servers) await until(() => knowsShards(server, shards), PATIENCE_MS);
     },
@@ -104,7 +105,29 @@ async function joinAsReplica(
   master: RedisServer,
   members: readonly RedisServer[],
 ): Promise<void> {
-  for (const {host, port} of members) await call(replica, 'CLUSTER', 'MEET', host, `${port}`);
+  // After `CLUSTER MEET` with its own address, a replica can read an old message from itself, and
+  // take itself for a master again.
+  const others = members.filter((member) => member !== replica);
+  for (const {host, port} of others) await call(replica, 'CLUSTER', 'MEET', host, `${port}`);
+  await follow(replica, master);
+}
+
+/**
+ * A replica that first hears of a failover from the former master can follow that server for good,
+ * until an operator steps in: https://github.com/redis/redis/issues/15472
+ */
+async function reattachReplicas(shard: Shard): Promise<void> {
+  await until(async () => {
+    const {master, replicas} = await rolesIn(shard);
+    for (const replica of replicas) {
+      const info = String(await call(replica, 'INFO', 'replication'));
+      if (!info.includes(`master_port:${master.port}\r`)) await follow(replica, master);
+    }
+    return true;
+  }, PATIENCE_MS);
+}
+
+async function follow(replica: RedisServer, master: RedisServer): Promise<void> {
   const id = String(await call(master, 'CLUSTER', 'MYID'));
   await until(async () => (await call(replica, 'CLUSTER', 'REPLICATE', id)) === 'OK', PATIENCE_MS);
 }
