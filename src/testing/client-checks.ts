@@ -45,7 +45,7 @@ const PAUSES = [
   {pauseMs: 700, work: () => {}},
   // This pause is so long that the delayed acquisition is sent again. Its work lasts until all
   // copies are answered, because a correct HTTP client could otherwise get a false `LockLostError`.
-  // See "What the release finds out" in docs/guarantees.md.
+  // See "What the release finds out" in docs/reference/guarantees.md.
   {pauseMs: 3000, work: () => delay(500)},
 ];
 

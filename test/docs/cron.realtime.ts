@@ -15,8 +15,9 @@ const MACHINES = 5;
 
 /** The file for /etc/cron.d: its variables, and the command of its line. */
 const [, variables = '', command = ''] =
-  /^```\n((?:\w+=.*\n)+)(?:\S+ +){5}root +(.*)\n```$/m.exec(section('docs/cli.md', '## Recipes')) ??
-  [];
+  /^```\n((?:\w+=.*\n)+)(?:\S+ +){5}root +(.*)\n```$/m.exec(
+    section('docs/reference/cli.md', '## Recipes'),
+  ) ?? [];
 
 describe('the file for cron in the page of the command line', () => {
   let folder: string;

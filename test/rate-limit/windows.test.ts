@@ -27,7 +27,7 @@ describe('rate limits with one name', () => {
     const {locker, machine, rate} = limit.process();
     const perSecond = locker.rateLimit('api', {limit: 5, windowMs: 1000});
     const starts: Start[] = [];
-    // As docs/rate-limits.md shows it.
+    // As docs/guides/rate-limits.md shows it.
     async function call(): Promise<void> {
       await perSecond.wait();
       const {allowed, retryAfterMs} = await rate.tryStart();

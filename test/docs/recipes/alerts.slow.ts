@@ -14,7 +14,7 @@ import {loadPackage} from './support/load-package.js';
 import {promtool} from './support/promtool.js';
 
 const [, RULES = ''] =
-  /^```yaml file=alerts\.yml\n(.*?)^```$/ms.exec(read('docs/monitoring.md')) ?? [];
+  /^```yaml file=alerts\.yml\n(.*?)^```$/ms.exec(read('docs/operations/monitoring.md')) ?? [];
 
 /** Series with one value a minute for each alert: it is silent with the first, and fires with the second. */
 const SERIES: Readonly<Record<string, readonly [name: string, silent: string, fires: string]>> = {

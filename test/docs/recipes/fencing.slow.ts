@@ -22,7 +22,7 @@ const statement = (file: string, pattern: RegExp): string =>
 
 /** The first statement of a transaction, and one that writes a row without reading it before. */
 const CLAIM = statement('docs/examples/postgres/src/fenced.ts', /const CLAIM = `([^`]+)`/);
-const WRITE = statement('docs/fencing.md', /`(update invoice [^`]+)`/);
+const WRITE = statement('docs/guides/fencing.md', /`(update invoice [^`]+)`/);
 
 /** A transaction, or a database outside of one. */
 interface Database {

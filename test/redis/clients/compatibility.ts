@@ -1,4 +1,4 @@
-// Checks every client with every topology and server version, and prints a table for docs/clients.md to sum up.
+// Checks every client with every topology and server version, and prints a table for docs/setups/clients.md to sum up.
 import {spawn} from 'node:child_process';
 import {once} from 'node:events';
 import {text} from 'node:stream/consumers';

@@ -53,7 +53,7 @@ describe('a client that is connected', () => {
     const socket = `--tls-key-file ${files.key} --unixsocket ${join(dir, 'socket')}`;
     server = await startRedis({args: `${tls} ${socket}`.split(' ')});
     direct = new Redis(server.url);
-    const [, command = ''] = /^```acl\n(.+)\n```$/m.exec(read('docs/redis-setups.md')) ?? [];
+    const [, command = ''] = /^```acl\n(.+)\n```$/m.exec(read('docs/setups/README.md')) ?? [];
     const [name = '', ...args] = command.split(' ');
     await direct.call(name, ...args);
   });

@@ -1,4 +1,4 @@
-// Counts what planned failovers do to locks and to writes, with every server and client, and prints the figures of docs/sentinel.md. The first argument
+// Counts what planned failovers do to locks and to writes, with every server and client, and prints the figures of docs/setups/sentinel.md. The first argument
 // is how many there are for each row; with 20 it takes half an hour. The second one is how many replicas the master has.
 import {spawn} from 'node:child_process';
 import {once} from 'node:events';

@@ -1,7 +1,7 @@
 import {Dice} from '../../support/dice.js';
 
 /**
- * The assumptions of docs/guarantees.md that hold. `kept`: all of them. `forgetting`: nodes lose keys, or restart without data or
+ * The assumptions of docs/reference/guarantees.md that hold. `kept`: all of them. `forgetting`: nodes lose keys, or restart without data or
  * with older data. `stepping`: the clocks of nodes change.
  */
 export type Kind = 'kept' | 'forgetting' | 'stepping';

@@ -66,7 +66,7 @@ export class PlannedGroup implements AsyncDisposable {
     return this.#group.sentinels;
   }
 
-  /** Connects a client such as `redis 6`, with the settings that docs/sentinel.md advises. */
+  /** Connects a client such as `redis 6`, with the settings that docs/setups/sentinel.md advises. */
   async open(library: string): Promise<Application> {
     const sentinels = this.#group.sentinels.map(({host, port}) => ({host, port}));
     const ioredis = ioredisPackages.find(({title}) => title === library);

@@ -38,7 +38,7 @@ export interface Scene {
 
 const RIVAL_LOCK = 'held on the new master';
 
-/** Runs a scene, and expects that all its cells keep the promises of docs/sentinel.md. */
+/** Runs a scene, and expects that all its cells keep the promises of docs/setups/sentinel.md. */
 export async function checkScene({kind, addressing, libraries, isHurried}: Scene): Promise<void> {
   const {fault, lastsMs} = KINDS[kind];
   await using group = await FailingGroup.start(addressing);
