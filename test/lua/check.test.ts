@@ -7,7 +7,7 @@ import {fileURLToPath} from 'node:url';
 
 import {skipInSample} from '../support/sweeps.js';
 
-const check = fileURLToPath(new URL('../../../lua/check.mjs', import.meta.url));
+const check = fileURLToPath(new URL('../../../src/build-tools/check-lua.mjs', import.meta.url));
 
 const HEADER = '-- Do something.\n--\n-- KEYS[1]  a key\n-- Returns  1\n';
 const GET = "redis.call('GET', KEYS[1])\n";

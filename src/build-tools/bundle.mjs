@@ -11,9 +11,9 @@ import {fileURLToPath} from 'node:url';
 import {build} from 'rolldown';
 import {dts} from 'rolldown-plugin-dts';
 
-import {noticesOf} from './licences/notices.mjs';
+import {noticesOf} from './licences.mjs';
 
-const ROOT = fileURLToPath(new URL('../', import.meta.url));
+const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const FROM = `${ROOT}.cache/dist`;
 const TO = `${ROOT}dist`;
 const ENTRIES = [

@@ -2,9 +2,9 @@
 // several scripts of a module include is written only once, to keep the package small.
 import {createHash} from 'node:crypto';
 import {basename} from 'node:path';
-import {luaFiles, partsOf} from './texts.mjs';
+import {luaFiles, partsOf} from './lua-texts.mjs';
 
-const folder = new URL('./', import.meta.url);
+const folder = new URL('../../lua/', import.meta.url);
 
 const nameOf = (file) =>
   basename(file, '.lua').replaceAll(/-(.)/g, (_, letter) => letter.toUpperCase());
