@@ -1,11 +1,11 @@
 // The figures of one run of `npm run bench:report`. The pages and the chart are written from them.
 import {existsSync, readFileSync, writeFileSync} from 'node:fs';
 
-import type {FaultCounts} from './faults.js';
-import {isMoreBetter, median, type Line} from './figures.js';
-import {RATE_LIMIT_PEER} from './limiters.js';
-import {ROOT} from './setup.js';
-import {libraryOf, PEERS} from './subjects.js';
+import type {FaultCounts} from '../rows/faults.js';
+import {isMoreBetter, median, type Line} from '../harness/figures.js';
+import {RATE_LIMIT_PEER} from '../harness/limiters.js';
+import {ROOT} from '../harness/setup.js';
+import {libraryOf, PEERS} from '../harness/subjects.js';
 
 export const LOCK_LIBRARIES: readonly string[] = ['holdfast', ...PEERS.map(({name}) => name)];
 export const ALL_LIBRARIES: readonly string[] = [...LOCK_LIBRARIES, RATE_LIMIT_PEER.name];

@@ -1,9 +1,9 @@
-import {startProxy} from '../test/support/servers/proxy.js';
+import {startProxy} from '../../test/support/servers/proxy.js';
 import {isMoreBetter, type Goal, type Line} from './figures.js';
 import {RATE_LIMIT_VARIANTS} from './limiters.js';
 import {Servers, WorkerProcess, Workers} from './processes.js';
 import {pipelining, type Settings, type Subject} from './subjects.js';
-import type {Amount, Setup} from './worker.js';
+import type {Amount, Setup} from '../workers/worker.js';
 
 /** A benchmark that can be measured by name. Each figure that it yields is a `Line`. */
 export interface Row {

@@ -3,12 +3,12 @@ import {fork, type ChildProcess} from 'node:child_process';
 import {once} from 'node:events';
 import {fileURLToPath} from 'node:url';
 
-import type {RedisServer} from '../test/support/servers/redis-server.js';
-import {startRedisNodes} from '../test/support/servers/start-redis-nodes.js';
+import type {RedisServer} from '../../test/support/servers/redis-server.js';
+import {startRedisNodes} from '../../test/support/servers/start-redis-nodes.js';
 import {libraryOf, type Subject} from './subjects.js';
-import type {Request, Worker} from './worker.js';
+import type {Request, Worker} from '../workers/worker.js';
 
-const PROGRAM = fileURLToPath(new URL('worker.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../workers/worker.js', import.meta.url));
 const LIMIT_MS = 60_000;
 const LOCKS_IN_TURN = 256;
 

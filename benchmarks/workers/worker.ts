@@ -2,10 +2,17 @@
 import {Redis, type RedisOptions} from 'ioredis';
 import {setTimeout as delay} from 'node:timers/promises';
 
-import {nowMs, percentile} from './figures.js';
+import {nowMs, percentile} from '../harness/figures.js';
 import {startServer, type Handle} from './http-server.js';
-import {NEVER_REACHED, openLimiter, type Check, type Limiter} from './limiters.js';
-import {NO_LIBRARY, open, type Held, type Locks, type Settings, type Subject} from './subjects.js';
+import {NEVER_REACHED, openLimiter, type Check, type Limiter} from '../harness/limiters.js';
+import {
+  NO_LIBRARY,
+  open,
+  type Held,
+  type Locks,
+  type Settings,
+  type Subject,
+} from '../harness/subjects.js';
 
 export interface Setup {
   readonly urls: readonly string[];

@@ -6,7 +6,7 @@ import {fileURLToPath} from 'node:url';
 import {Servers} from './processes.js';
 import type {Subject} from './subjects.js';
 
-export const ROOT: string = fileURLToPath(new URL('../..', import.meta.url));
+export const ROOT: string = fileURLToPath(new URL('../../..', import.meta.url));
 const PEER_FOLDER = `${ROOT}benchmarks/peers`;
 
 export const THIS_CHECKOUT: Subject = {name: 'holdfast', checkout: ROOT};

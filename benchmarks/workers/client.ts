@@ -2,9 +2,9 @@
 // two commands written by hand. Prints the median of each turn, in µs.
 import type * as Holdfast from 'holdfast';
 
-import {libraries} from '../test/support/clients/clients.js';
-import {median} from './figures.js';
-import {COMPARE_AND_DELETE} from './subjects.js';
+import {libraries} from '../../test/support/clients/clients.js';
+import {median} from '../harness/figures.js';
+import {COMPARE_AND_DELETE} from '../harness/subjects.js';
 
 /** ioredis sends an arbitrary command with `call`, and node-redis with `sendCommand`. */
 type Client = {

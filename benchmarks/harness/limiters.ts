@@ -2,7 +2,7 @@
 import type * as Holdfast from 'holdfast';
 import type {Redis} from 'ioredis';
 
-import {loadFrom} from '../test/support/load-from.js';
+import {loadFrom} from '../../test/support/load-from.js';
 import {entryOf, pipelining, type Subject} from './subjects.js';
 
 /** Counts a call of a user, and returns whether the call may start. */

@@ -1,9 +1,9 @@
 // Measures calls that do not wait: one process checks the limits of its users in 64 loops.
-import {NEVER_REACHED, RATE_LIMIT_PEER} from './limiters.js';
-import {Servers, WorkerProcess, Workers} from './processes.js';
-import {record, type Lines, type Row, type Run} from './run.js';
-import type {Subject} from './subjects.js';
-import type {Checks} from './worker.js';
+import {NEVER_REACHED, RATE_LIMIT_PEER} from '../harness/limiters.js';
+import {Servers, WorkerProcess, Workers} from '../harness/processes.js';
+import {record, type Lines, type Row, type Run} from '../harness/run.js';
+import type {Subject} from '../harness/subjects.js';
+import type {Checks} from '../workers/worker.js';
 
 /** A limit that the checks do reach. */
 const LOW_LIMIT = 100;

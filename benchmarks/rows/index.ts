@@ -4,16 +4,23 @@ import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 import {rolldown} from 'rolldown';
 
-import {startReplicated} from '../test/support/servers/start-replicated.js';
-import {contendedRows} from './contended-rows.js';
-import {median, nowMs, type Goal, type Line} from './figures.js';
-import {overload, waitingProcesses} from './load-rows.js';
-import {ordinaryChecks, ordinaryLocks} from './ordinary-rows.js';
-import {Servers, WorkerProcess, Workers} from './processes.js';
+import {startReplicated} from '../../test/support/servers/start-replicated.js';
+import {contendedRows} from './contended.js';
+import {median, nowMs, type Goal, type Line} from '../harness/figures.js';
+import {overload, waitingProcesses} from './load.js';
+import {ordinaryChecks, ordinaryLocks} from './ordinary.js';
+import {Servers, WorkerProcess, Workers} from '../harness/processes.js';
 import {rateChecks} from './rate-checks.js';
-import {alone, record, uncontended, type Row, type Run} from './run.js';
-import {serverChecks, serverLocks} from './server-rows.js';
-import {entryOf, libraryOf, pipelining, TWO_PINGS, withUsing, type Subject} from './subjects.js';
+import {alone, record, uncontended, type Row, type Run} from '../harness/run.js';
+import {serverChecks, serverLocks} from './saturated.js';
+import {
+  entryOf,
+  libraryOf,
+  pipelining,
+  TWO_PINGS,
+  withUsing,
+  type Subject,
+} from '../harness/subjects.js';
 
 const BY_HAND: Subject = {name: 'by hand'};
 const FLOOR: Subject = {name: 'floor'};
@@ -377,7 +384,7 @@ export const rows: Readonly<Record<string, Row>> = {
     async measure(run) {
       await using servers = await Servers.start(1);
       const [{host, port}] = servers.nodes;
-      const program = fileURLToPath(new URL('client.js', import.meta.url));
+      const program = fileURLToPath(new URL('../workers/client.js', import.meta.url));
       const times = run.isQuick ? ['1', '10'] : ['7', '500'];
       for (const client of run.some(['redis 6', 'redis 5', 'ioredis 6', 'ioredis 5', 'iovalkey'])) {
         const {values} = run.line(client, {unit: 'µs', over: BY_HAND.name});

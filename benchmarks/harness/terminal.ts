@@ -1,6 +1,6 @@
 // The table of results in the terminal. Unlike the pages, it shows the targets and marks misses.
 import {baseOf, isMissed, median, numberText, resultOf, type Line} from './figures.js';
-import {rows} from './rows.js';
+import {rows} from '../rows/index.js';
 import type {Run} from './run.js';
 import {print} from './setup.js';
 import type {Subject} from './subjects.js';
