@@ -22,7 +22,7 @@ const EXAMPLES: Readonly<Record<string, readonly RegExp[]>> = {
   'worker-number': [
     /pod-b has number 1\npod-b was killed\npod-c has number 2\npod-b has number 1\n/,
   ],
-  'refresh-token': [/20 requests in 4 processes got: token 1\n/, /refreshed once\n/],
+  'refresh-token': [/^20 requests in 4 processes got: token 1\n20 requests .* got: token 2\n$/],
 };
 
 // Files that examples share.
