@@ -3,7 +3,7 @@ import {Locker} from 'holdfast';
 import {LeaderElection} from 'holdfast/election';
 import {Redis} from 'ioredis';
 import {setTimeout as sleep} from 'node:timers/promises';
-import {cleanUp} from './jobs.js'; // your job
+import {cleanUp} from './jobs.ts'; // your job
 
 const HOUR_MS = 3_600_000;
 const CHECK_EVERY_MS = 60_000;

@@ -2,7 +2,7 @@
 import {HoldfastError, LockTimeoutError, type Semaphore} from 'holdfast';
 import {once} from 'node:events';
 import type {ServerResponse} from 'node:http';
-import {generate} from './model.js';
+import {generate} from './model.ts';
 
 export async function answer(answers: Semaphore, response: ServerResponse): Promise<void> {
   // Listen first, because the client can leave while it waits.

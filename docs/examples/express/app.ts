@@ -1,7 +1,7 @@
 import express, {type ErrorRequestHandler, type Express} from 'express';
 import {HoldfastError, LockTimeoutError, type Locker} from 'holdfast';
 
-import {isPaid, pay} from './invoices.js';
+import {isPaid, pay} from './invoices.ts';
 
 // The id becomes a part of a lock's name, so each invoice has only one spelling: no "042".
 const ID = /^[1-9]\d{0,17}$/;

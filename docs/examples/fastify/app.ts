@@ -1,7 +1,7 @@
 import fastify, {type FastifyInstance, type FastifyRequest} from 'fastify';
 import {HoldfastError, LockTimeoutError, type Locker} from 'holdfast';
 
-import {isPaid, pay} from './invoices.js';
+import {isPaid, pay} from './invoices.ts';
 
 type PayRequest = FastifyRequest<{Params: {id: string}}>;
 

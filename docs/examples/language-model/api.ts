@@ -3,8 +3,8 @@ import {once} from 'node:events';
 import {createServer, type IncomingMessage, type Server, type ServerResponse} from 'node:http';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {ModelRefusal, type chat} from './chat.js';
-import {logRarely} from './log.js';
+import {ModelRefusal, type chat} from './chat.ts';
+import {logRarely} from './log.ts';
 
 const REQUESTS = {limit: 20, windowMs: 60_000};
 const TOKENS = {limit: 20_000, windowMs: 60_000};

@@ -2,11 +2,11 @@ import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 import {once} from 'node:events';
 
-import {createApi, MAX_REQUEST_MS} from './api.js';
-import {chat} from './chat.js';
-import {logRarely} from './log.js';
-import {standInChat} from './stand-in-model.js';
-import {IDLE_MS, prepareStop} from './stop-server.js';
+import {createApi, MAX_REQUEST_MS} from './api.ts';
+import {chat} from './chat.ts';
+import {logRarely} from './log.ts';
+import {standInChat} from './stand-in-model.ts';
+import {IDLE_MS, prepareStop} from './stop-server.ts';
 
 const redis = new Redis(process.env.REDIS_URL ?? 'redis://localhost:6379');
 redis.on('error', (error) => logRarely('Redis', error));

@@ -1,6 +1,6 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import type {ChatOptions} from './chat.js';
+import type {ChatOptions} from './chat.ts';
 
 /** Stands in for `chat` without an account. It streams a few words, and counts each as a token. */
 export async function standInChat(

@@ -50,7 +50,7 @@ export function blocksWithImports(isChosen: (block: CodeBlock) => boolean): read
 }
 
 function importsBlock(code: string, file: string): boolean {
-  return code.includes(`from './${file.replace(/ts$/, 'js')}'`);
+  return code.includes(`from './${file}'`);
 }
 
 function needsPackages(code: string): boolean {

@@ -3,8 +3,8 @@ import {HoldfastError, LockTimeoutError} from 'holdfast';
 import type {LeaderElection} from 'holdfast/election';
 import {createServer, type IncomingMessage, type Server} from 'node:http';
 
-import {logError} from './log.js';
-import type {SellSeat} from './seats.js';
+import {logError} from './log.ts';
+import type {SellSeat} from './seats.ts';
 
 interface Reply {
   readonly status: number;

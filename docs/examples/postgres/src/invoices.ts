@@ -3,7 +3,7 @@ import type {LeaderElection} from 'holdfast/election';
 import type {Pool, PoolClient} from 'pg';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {fenced} from './fenced.js';
+import {fenced} from './fenced.ts';
 
 /** Takes part in the election until the locker closes. */
 export function numberInvoicesAsLeader(election: LeaderElection, pool: Pool): Promise<void> {

@@ -4,12 +4,12 @@ import {LeaderElection} from 'holdfast/election';
 import {Redis} from 'ioredis';
 import {once} from 'node:events';
 
-import {connectToDatabase, createTables} from './database.js';
-import {createHttpServer} from './http.js';
-import {numberInvoicesAsLeader} from './invoices.js';
-import {logError} from './log.js';
-import {createSellSeat} from './seats.js';
-import {IDLE_MS, prepareStop} from './stop-server.js';
+import {connectToDatabase, createTables} from './database.ts';
+import {createHttpServer} from './http.ts';
+import {numberInvoicesAsLeader} from './invoices.ts';
+import {logError} from './log.ts';
+import {createSellSeat} from './seats.ts';
+import {IDLE_MS, prepareStop} from './stop-server.ts';
 
 // How long work may go on after SIGTERM. A request can still begin during `IDLE_MS`, and then take
 // `timeoutMs` plus `maxHoldMs` of seats.ts. Let your platform wait longer than this time.

@@ -3,7 +3,7 @@ import type {Locker} from 'holdfast';
 import type {Pool, PoolClient} from 'pg';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {fenced} from './fenced.js';
+import {fenced} from './fenced.ts';
 
 const SEATS = Array.from({length: 100}, (_, index) => index + 1);
 

@@ -2,8 +2,8 @@
 import {HoldfastError, LockTimeoutError} from 'holdfast';
 import {createServer, type IncomingMessage, type Server} from 'node:http';
 
-import type {Invoices} from './invoices.js';
-import {logError} from './log.js';
+import type {Invoices} from './invoices.ts';
+import {logError} from './log.ts';
 
 interface Reply {
   readonly status: number;

@@ -5,8 +5,8 @@ import assert from 'node:assert/strict';
 import {afterEach, beforeEach, mock, test} from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {createInvoices, type Invoices} from './invoices.js';
-import type {Providers} from './providers.js';
+import {createInvoices, type Invoices} from './invoices.ts';
+import type {Providers} from './providers.ts';
 
 let redis: MemoryRedis;
 let lockers: Locker[];

@@ -2,8 +2,8 @@
 // charged by two requests at once, and nobody gets a reminder in the middle of a payment.
 import type {Locker} from 'holdfast';
 
-import type {Database} from './database.js';
-import type {Providers} from './providers.js';
+import type {Database} from './database.ts';
+import type {Providers} from './providers.ts';
 
 export interface Invoices {
   pay(invoice: string): Promise<'paid' | 'already paid'>;

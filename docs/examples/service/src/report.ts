@@ -2,8 +2,8 @@
 import type {Locker} from 'holdfast';
 import {schedule, type ScheduledTask} from 'node-cron';
 
-import type {Database} from './database.js';
-import {logError} from './log.js';
+import type {Database} from './database.ts';
+import {logError} from './log.ts';
 
 const SCHEDULE = process.env['REPORT_SCHEDULE'] ?? '* * * * *'; // every minute
 
