@@ -25,12 +25,15 @@ describe('the example with a refresh token that works once', () => {
   let received: string[];
   /** The provider uses a refresh token up at once, but holds its reply back until then. */
   let mayReply: Deferred<void>;
+  /** What the processes of the example have logged about their locks. */
+  let log: string;
 
   beforeEach(async () => {
     server = await startRedis();
     redis = new Redis(server.url);
     locker = new Locker(redis);
     received = [];
+    log = '';
     mayReply = new Deferred();
     provider = createServer((request, response) => {
       void text(request).then(async (body) => {
@@ -57,7 +60,11 @@ describe('the example with a refresh token that works once', () => {
   /** Runs one process of the example, and resolves to the access tokens that its requests got. */
   async function runProcess(): Promise<string[]> {
     const url = `http://127.0.0.1:${(provider.address() as AddressInfo).port}`;
-    const child = fork(`${ROOT}docs/examples/refresh-token.js`, [server.url, url, 'acme']);
+    const child = fork(`${ROOT}docs/examples/refresh-token.js`, [server.url, url, 'acme'], {
+      env: {...process.env, NODE_DEBUG: 'holdfast'},
+      silent: true,
+    });
+    child.stderr?.on('data', (data) => (log += data));
     let tokens: string[] = [];
     child.once('message', (message: string[]) => {
       tokens = message;
@@ -85,6 +92,7 @@ describe('the example with a refresh token that works once', () => {
     const tokens = runProcess();
     await until(() => received.length > 0, PATIENCE_MS);
     await locker.forceRelease(LOCK);
+    await until(() => log.includes('lost'), PATIENCE_MS);
     mayReply.resolve();
 
     await tokens;
