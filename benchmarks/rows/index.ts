@@ -402,7 +402,8 @@ export const rows: Readonly<Record<string, Row>> = {
     title: 'Bundle a program that takes one lock',
     isDetail: true,
     async measure(run) {
-      const lines = {size: run.line('minified', {unit: 'kB', atMost: 375})};
+      // The manual states the limit, and test/package/size.test.ts enforces it.
+      const lines = {size: run.line('minified', {unit: 'kB'})};
       await run.takeTurns(1, new Set(run.ours), async (subject) => {
         record(lines, subject, {size: (await bundledBytes(subject)) / 1000});
       });
