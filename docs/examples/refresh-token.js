@@ -40,10 +40,11 @@ async function serveRequests(address, provider, account) {
   process.once('disconnect', () => process.exit());
   const database = new Redis(address);
   const locker = new Locker(database);
-  const tokens = await Promise.all(
+  // `Promise.all` would end this process at the first error, while a refresh may still be running.
+  const results = await Promise.allSettled(
     Array.from({length: 5}, () => getAccessToken({locker, database, provider, account})),
   );
-  process.send(tokens.map(({accessToken}) => accessToken));
+  process.send(results.map(({value, reason}) => value?.accessToken ?? String(reason)));
 }
 
 /** Starts a stand-in for the provider, and returns its URL. */

@@ -96,6 +96,10 @@ describe('the example with a refresh token that works once', () => {
     mayReply.resolve();
 
     await tokens;
-    expect(await redis.get('refresh-token:acme')).to.equal('refresh 1');
+    // The other requests of the process may have refreshed once more.
+    const stored = await redis.get('refresh-token:acme');
+    expect(stored)
+      .to.match(/^refresh [1-9]$/)
+      .and.not.be.oneOf(received);
   });
 });
