@@ -76,8 +76,9 @@ end
 local function isForeignHash()
   local count = redis.pcall('HLEN', calls)
   if isError(count) or count == 0 then return false end
-  if count > RECORDED_CALLS or livesForEver(calls) then return true end
-  return not beginsWithToken(type(record) == 'string' and record or redis.call('HGETALL', calls)[2])
+  if count > RECORDED_CALLS then return true end
+  local sample = type(record) == 'string' and record or redis.call('HGETALL', calls)[2]
+  return not surelyBeginsWithToken(sample) and (not beginsWithToken(sample) or livesForEver(calls))
 end
 
 -- Returns false if the server is out of memory, or if the key is foreign or forbidden to the user.

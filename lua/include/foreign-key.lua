@@ -1,6 +1,7 @@
 -- The keys beside a lock have ordinary names, so an application or another lock can use one of
 -- them. No script may delete, overwrite or expire such a foreign key. The file that owns a format
--- tells its own values from foreign ones, by their form, and in most cases also by their TTL.
+-- tells its own values from foreign ones by their form. holdfast gives each key a TTL, but a copy
+-- of the data can lose all TTLs. So a missing TTL decides only about a value of a doubtful form.
 --
 -- A script that can do without the key goes on. Any other script fails with the key's name.
 

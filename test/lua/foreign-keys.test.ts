@@ -1,5 +1,6 @@
 // Each key that holdfast derives from a name meets each kind of value that an application can have
-// stored there. The value must stay as it is, and each call must work or name the key.
+// stored there. The value must stay as it is, and each call must work or name the key. Each key also
+// meets holdfast's own value without a TTL, as in a copy of the data, and each call must work then.
 import {expect} from 'chai';
 import {Locker, type AcquireOptions} from 'holdfast';
 import {Lock as RedlockLock, Redlock} from 'holdfast/redlock';
@@ -23,12 +24,23 @@ const VALUES: Readonly<Record<string, readonly [string, ...string[]]>> = {
   'a date': ['SET', '2027-01-01'],
   'a number': ['SET', '42'],
   'another lock': ['SET', 'Zk3v-9Qa_x1B1f.mjl8x2k0'],
+  'a time of day': ['SET', '12:30'],
+  'a host name and a line': ['SET', 'customer-portal.internal\nup'],
+  'a hash of host names': ['HSET', '1', 'customer-portal.internal up'],
   'a hash': ['HSET', 'request:1', 'seat 1', '1', '12345678901234567890'],
   'a large hash': ['HSET', ...Array.from({length: 80}, (_, index) => `${index}`)],
   'a list': ['RPUSH', 'ann'],
   'a set': ['SADD', 'ann'],
   'a sorted set': ['ZADD', '1', 'ann.example'],
   'a stream': ['XADD', '1-1', 'ann', 'seat 1'],
+};
+
+/** With a TTL, these values cannot be told from holdfast's own value under this ending. */
+const LOOKALIKES: Readonly<Record<string, string>> = {
+  'a number': 'fence',
+  'a time of day': 'result',
+  'a host name and a line': 'value',
+  'a hash of host names': 'guarded-calls',
 };
 
 describe('a key of the application beside a lock', () => {
@@ -133,21 +145,92 @@ describe('a key of the application beside a lock', () => {
         if (hasTtl) expect(await redis.pttl(key), call).to.be.within(...remainingMs());
         else expect(await redis.pttl(key), call).to.equal(-1);
         // Beside another lock, `once` runs its work without storing the result.
-        const works = work.includes(call) || (call === 'once' && what === 'another lock');
+        const works = work.includes(call) || (call === 'once' && /lock|line/.test(what));
         if (works) expect(error, call).to.equal(undefined);
         else expect(String(error), call).to.include(key);
         await until(async () => (await redis.exists(keyOf(name))) === 0);
       }
 
       it(`stays if it ends in :${suffix}, and is ${what}`, async () => {
-        // A number with a TTL cannot be told from a fencing counter.
-        const ttls = suffix === 'fence' && what === 'a number' ? [false] : [false, true];
+        const ttls = LOOKALIKES[what] === suffix ? [false] : [false, true];
 
         await Promise.all(
           [...work, ...refuse].flatMap((call) => ttls.map((hasTtl) => check(call, {hasTtl}))),
         );
       });
     }
+  }
+
+  /** Resolves to a dump of a wait queue in which another locker waits. */
+  async function dumpQueue(name: string, key: string): Promise<Buffer | null> {
+    const lock = await locker.acquire(name);
+    const waiting = other.using(name, () => {});
+    let dump: Buffer | null = null;
+    await until(async () => (dump = await redis.dumpBuffer(key)) !== null);
+    await Promise.all([lock.release(), waiting]);
+    return dump;
+  }
+
+  const dumpAfter = (call: Calls[number]) => (name: string, key: string) =>
+    CALLS[call](name).then(() => redis.dumpBuffer(key));
+
+  /** Values that holdfast itself stores: the ending of the key, a call that renews it, and a dump. */
+  const OWN_VALUES = [
+    ['a counter', 'fence', 'lock', dumpAfter('lock')],
+    ['a queue', 'queue', 'wait', dumpQueue],
+    [
+      'readers',
+      'readers',
+      'read',
+      (name: string, key: string) =>
+        locker.using(name, {mode: 'shared'}, () => redis.dumpBuffer(key)),
+    ],
+    ['an announcement', 'value', 'announce', dumpAfter('announce')],
+    ['a result', 'result', 'once', dumpAfter('once')],
+    ['a forgotten result', 'result', 'once', dumpAfter('forget')],
+    ['records', 'guarded-calls', 'guard', dumpAfter('guard')],
+    ['a rate limit', 'rate', 'pause', dumpAfter('tryStart')],
+  ] as const;
+
+  for (const [what, suffix, renewing, dumpOf] of OWN_VALUES) {
+    it(`is not holdfast's own key without a TTL, if that has ${what}`, async () => {
+      const {work = [], refuse = []} = KEYS[suffix] ?? {};
+      const source = newName();
+      const dump = await dumpOf(source, `{${keyOf(source)}}:${suffix}`);
+      const copyAndCall = async (call: Calls[number]): Promise<string> => {
+        const name = newName();
+        const key = `{${keyOf(name)}}:${suffix}`;
+        await redis.restore(key, 0, dump ?? '');
+        // `listAndForce` expects nobody to wait.
+        if (call !== 'listAndForce' || suffix !== 'queue') await CALLS[call](name);
+        return key;
+      };
+
+      await Promise.all([...work, ...refuse].map((call) => copyAndCall(call)));
+
+      // A counter gets its TTL back only in the next step of the clock.
+      await until(async () => (await redis.pttl(await copyAndCall(renewing))) !== -1);
+    });
+  }
+
+  for (const length of [1, 20, 2000]) {
+    it(`is not a wait queue without a TTL, which has ${length} old waiters`, async () => {
+      const name = newName();
+      const key = `{${keyOf(name)}}:queue`;
+      const lock = await locker.acquire(name);
+      // These waiters were there when the data was copied, long ago.
+      const entry = '16982206541234561698220655123g';
+      const tokens = Array.from({length}, (_, index) => `Zk3v-9Qa_x1B${index}.mjl8x2k0`);
+      await redis.hset(key, ...tokens.flatMap((token) => [token, entry]));
+      if (length > 1000)
+        await redis.hset(key, '<everyone', `${'9'.repeat(16)}1698220655123w 0 1 0 `);
+
+      const waiting = other.using(name, () => {});
+
+      // Only a waiter that gets a place gives the queue a TTL.
+      await until(async () => (await redis.pttl(key)) > 0);
+      await Promise.all([lock.release(), waiting]);
+    });
   }
 
   for (const field of ['epoch', 'pausedUntil']) {

@@ -20,6 +20,9 @@ local function readAnnouncement(valueKey)
   local stored = redis.pcall('GET', valueKey)
   if isWrongType(stored) then return foreignKeyError(valueKey) end
   if not stored or isError(stored) then return stored end
-  local isOurs = beginsWithToken(stored) and string.find(stored, '\n', 1, true)
-  return isOurs and not livesForEver(valueKey) and stored or foreignKeyError(valueKey)
+  local hasOurForm = beginsWithToken(stored) and string.find(stored, '\n', 1, true)
+  if hasOurForm and (surelyBeginsWithToken(stored) or not livesForEver(valueKey)) then
+    return stored
+  end
+  return foreignKeyError(valueKey)
 end

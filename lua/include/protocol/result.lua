@@ -6,6 +6,8 @@
 --   forgotten 1b9d6bcd-...       `forget` was called; the random part differs for each call
 --
 -- @include foreign-key is-error
+local FENCE_DIGITS = 16
+
 local function resultOf(fence, content) return fence .. content end
 
 -- Returns the fencing token of the run that has stored a result, or nil after `forget`.
@@ -14,15 +16,28 @@ local function fenceIn(result)
   return digits and tonumber(digits)
 end
 
--- Returns the beginning of a result: enough for the 16 digits of a fencing token and the separator.
+-- Returns the beginning of a result: enough for the digits of a fencing token and the separator.
 local function headOfResult(result) return string.sub(result, 1, 20) end
+
+local function hasFormOfResult(text)
+  return string.find(text, '^%d+:') or string.find(text, '^%d+%-$')
+    or string.find(text, '^forgotten ')
+end
+
+-- Whether a text with the form of a result is unlike `12:30` or `forgotten keys`, because it has
+-- all digits of a fencing token, or a UUID.
+local function isSurelyResult(text)
+  return #string.match(text, '^%d*') == FENCE_DIGITS
+    or string.find(text, '^forgotten %x+%-%x+%-%x+%-%x+%-%x+$')
+end
 
 -- Returns the stored result, false if there is none, or an error.
 local function readResult(resultKey)
   local stored = redis.pcall('GET', resultKey)
   if isWrongType(stored) then return foreignKeyError(resultKey) end
   if not stored or isError(stored) then return stored end
-  local isOurs = string.find(stored, '^%d+:') or string.find(stored, '^%d+%-$')
-    or string.find(stored, '^forgotten ')
-  return isOurs and not livesForEver(resultKey) and stored or foreignKeyError(resultKey)
+  if hasFormOfResult(stored) and (isSurelyResult(stored) or not livesForEver(resultKey)) then
+    return stored
+  end
+  return foreignKeyError(resultKey)
 end
