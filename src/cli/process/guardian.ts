@@ -27,6 +27,15 @@ kill -s KILL -- "$target"
 `;
 
 /**
+ * The guardian gets none of the user's variables. Where the shell is bash, `TMOUT` would end the
+ * second `read`, so that the guardian kills a healthy command, and `SHELLOPTS` could end the script
+ * before its `kill`. The user's `PATH` counts only if `sleep` is elsewhere, as on NixOS.
+ */
+const guardianEnvironment = (): NodeJS.ProcessEnv => ({
+  PATH: ['/usr/bin', '/bin', process.env['PATH']].filter(Boolean).join(':'),
+});
+
+/**
  * Starts a guardian. Call this before starting the command, whose process ID must be written to the
  * guardian's `stdin`, or the negated ID of its process group.
  *
@@ -47,6 +56,7 @@ export function startGuardian(
   const guardian = spawn(SHELL, ['-c', SCRIPT, 'sh', ...seconds], {
     // In its own process group, the guardian survives a SIGKILL to the group of holdfast.
     detached: true,
+    env: guardianEnvironment(),
     stdio: ['pipe', 'ignore', 'ignore'],
   });
   // If the guardian fails, the command still runs, only without this protection.

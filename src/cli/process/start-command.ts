@@ -3,7 +3,7 @@
 //   through a shell   The shell tells the guardian its process ID, and then becomes the command. So
 //                     there is no moment in which the command runs unguarded.
 //   directly          holdfast tells the guardian just after the start. This way is used if there
-//                     is no shell, or if the shell would damage the environment.
+//                     is no shell, or if the shell would damage the environment or obey it.
 //
 // `env name=value command` could repair the environment, but would show the values to all users.
 
@@ -36,13 +36,23 @@ interface Started {
 const SHELL_IDENTIFIER = /^[a-z_]\w*$/i;
 
 /**
- * The variables that dash or bash reset for their own use. Prompts such as `PS1` are left out: a
- * virtualenv exports one, and a prompt is not worth an unguarded start.
+ * The variables that dash, bash or BusyBox reset for their own use. `OLDPWD`, `SHLVL` and prompts
+ * such as `PS1` are left out: most users export them, and they are not worth an unguarded start.
  */
-const RESET_BY_SHELL = /^(?:IFS|LINENO|OPTERR|OPTIND|PPID|RANDOM|SECONDS)$/;
+const RESET_BY_SHELL =
+  /^(?:COMP_WORDBREAKS|EPOCH(?:REALTIME|SECONDS)|HISTCMD|IFS|LINENO|OPTERR|PPID|S?RANDOM|SECONDS)$/;
+
+/**
+ * The variables that change what a shell does. bash takes its options and functions from them, and
+ * dash ends at an invalid `OPTIND`. `BASH_ENV` is left out, because bash ignores it as `/bin/sh`.
+ */
+const OBEYED_BY_SHELL = /^(?:BASH(?!_ENV$).*|EXECIGNORE|OPTIND|POSIXLY_CORRECT|SHELLOPTS)$/;
 
 const survivesShell = (name: string): boolean =>
   SHELL_IDENTIFIER.test(name) && !RESET_BY_SHELL.test(name);
+
+const codeOf = (error: unknown): unknown =>
+  error instanceof Error && 'code' in error ? error.code : undefined;
 
 /** @throws {CliError} if no process can be started. */
 export async function startCommand(
@@ -52,10 +62,9 @@ export async function startCommand(
   try {
     return await chooseAndStart(command, options);
   } catch (cause) {
-    const code = cause instanceof Error && 'code' in cause ? cause.code : undefined;
     const hint = IS_WINDOWS && !options.isShell ? '. A batch file, such as npm, needs --shell' : '';
     throw new CliError(
-      code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable,
+      codeOf(cause) === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable,
       `Cannot run a command: ${String(cause)}${hint}`,
       {cause},
     );
@@ -68,14 +77,22 @@ function chooseAndStart(command: readonly string[], options: StartOptions): Prom
   // If a URL has slipped into the place of the program, the shell's error would quote it whole.
   if (/^[\w+]{2,}:\/\//.test(file)) return startDirectly(command, {...options, isShell: false});
   if (toGuardian === undefined) return startDirectly(command, options);
-  if (isShell) return startThroughShell([SHELL, '-c', command.join(' ')], options);
+  const names = Object.keys(env);
+  const isShellReliable = !names.some((name) => OBEYED_BY_SHELL.test(name));
+  if (isShell && isShellReliable) {
+    return startThroughShell([SHELL, '-c', command.join(' ')], options);
+  }
   // The shell would also quote a password in a word such as `URL=redis://:secret@host`.
   if (withoutPasswords(file) !== file) return startDirectly(command, options);
-  if (Object.keys(env).every((name) => survivesShell(name))) {
+  if (isShellReliable && names.every((name) => survivesShell(name))) {
     return startThroughShell(command, options);
   }
-  // On some systems, only a shell can run a script without a "#!" line.
-  return startDirectly(command, options).catch(() => startThroughShell(command, options));
+  return startDirectly(command, options).catch((error: unknown) => {
+    // On some systems, only a shell can run a script without a "#!" line. For other failures, a
+    // reliable shell gives the usual message and exit code.
+    if (codeOf(error) !== 'ENOEXEC' && !isShellReliable) throw error;
+    return startThroughShell(command, options);
+  });
 }
 
 async function startThroughShell(
