@@ -1,0 +1,76 @@
+// Redis Cloud tells each connection that has asked for it when its endpoint moves, and the package
+// `redis` then connects a copy of that client. So no connection of holdfast may ask.
+import {expect} from 'chai';
+import {Locker} from 'holdfast';
+import {once} from 'node:events';
+import {connect, createServer, type AddressInfo, type Socket} from 'node:net';
+import {createClient, createCluster, createSentinel, type RedisClientType} from 'redis';
+
+import {SENTINEL_NAME, type Address} from '../../support/clients/place.js';
+import {concurrentTests} from '../../support/concurrent-tests.js';
+import {namesOf} from '../../support/listed.js';
+import {until} from '../../support/until.js';
+import {TOPOLOGIES} from './support/forms.js';
+import {PATIENCE_MS, Servers} from './support/servers.js';
+
+/** A proxy that keeps what each connection has sent. */
+async function startEndpoint(target: Address) {
+  const sent = new Map<Socket, string>();
+  const server = createServer((socket) => {
+    const upstream = connect(target.port, target.host).on('error', () => {});
+    socket.on('error', () => {}).on('close', () => upstream.destroy());
+    socket.on('data', (data) => sent.set(socket, (sent.get(socket) ?? '') + String(data)));
+    socket.pipe(upstream).pipe(socket);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return {
+    address: {host: '127.0.0.1', port: (server.address() as AddressInfo).port},
+    sent,
+    [Symbol.dispose]() {
+      server.close();
+      for (const socket of sent.keys()) socket.destroy();
+    },
+  };
+}
+
+describe('no connection that holdfast opens with redis asks for news of a maintenance', () => {
+  const together = concurrentTests();
+
+  for (const topology of TOPOLOGIES) {
+    together(`beside the client of a ${topology}`, async () => {
+      const servers = await Servers.start({topology, isSecured: false});
+      await using _servers = {[Symbol.asyncDispose]: () => servers.stop()};
+      const {host, port} = servers.master;
+      using endpoint = await startEndpoint({host, port});
+      // With a cache, a Cluster or Sentinel client does not lend holdfast its own subscriber.
+      const options = {
+        nodeAddressMap: {[`${host}:${port}`]: endpoint.address},
+        clientSideCache: {},
+      };
+      const client = {
+        server: () => createClient({socket: endpoint.address}),
+        Sentinel: () =>
+          createSentinel({...options, name: SENTINEL_NAME, sentinelRootNodes: servers.addresses}),
+        Cluster: () => createCluster({...options, rootNodes: [{socket: {host, port}}]}),
+      }[topology]() as RedisClientType;
+      await client.on('error', () => {}).connect();
+      await using _client = {[Symbol.asyncDispose]: async () => client.destroy()};
+      const ofApplication = [...endpoint.sent.keys()];
+      const hasSent = (text: string) =>
+        [...endpoint.sent.values()].some((all) => all.includes(text));
+      await using replicated = new Locker(client, {replicas: 1, timeoutMs: PATIENCE_MS});
+      await using locker = new Locker(client, {timeoutMs: PATIENCE_MS});
+
+      await replicated.acquire('with replicas');
+      await until(() => hasSent('subscribe') || hasSent('SUBSCRIBE'), PATIENCE_MS);
+      // From now on, holdfast needs connections that stand in for the client.
+      client.blPop('never', 0).catch(() => {});
+      await locker.acquire('beside a silent client');
+      expect(await namesOf(locker, '')).to.have.lengthOf(2);
+
+      const asking = [...endpoint.sent].filter(([, all]) => all.includes('MAINT_NOTIFICATIONS'));
+      expect(endpoint.sent.size).to.be.at.least(ofApplication.length + 3);
+      expect(asking.map(([socket]) => ofApplication.includes(socket))).to.deep.equal([true]);
+    });
+  }
+});
