@@ -124,6 +124,27 @@ describe('a message', () => {
     });
   }
 
+  it('is freed of passwords in a time that grows no faster than its length', () => {
+    const parts = 'redis unix :// : / @ = , ? - a 1 :1 pass= password= default: host:6379'.split(
+      ' ',
+    );
+    const pieces = fc.array(fc.constantFrom(...parts), {maxLength: 3}).map((each) => each.join(''));
+    const words = [
+      ...parts.map((part) => ['redis://', part, ''] as const),
+      ...fc.sample(fc.tuple(pieces, pieces, pieces), {seed: SEED, numRuns: sweepOfRuns(100)}),
+    ];
+
+    for (const [first, repeated, last] of words) {
+      const word = first + ''.padEnd(100_000, repeated) + last;
+      const before = process.cpuUsage();
+      withoutPasswords(word);
+      const {user} = process.cpuUsage(before);
+
+      // One pass takes some milliseconds, and a pass from each character takes over ten seconds.
+      expect(user / 1000, `${first} ${repeated}… ${last}`).to.be.below(2000);
+    }
+  });
+
   it('shows a short value of digits and punctuation whole', () => {
     expect(['1:30', '=3', ':1234567890'].map((value) => firstWordOf(value))).to.deep.equal([
       '1:30',
