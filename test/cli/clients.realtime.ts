@@ -20,17 +20,21 @@ import {startSentinel, type SentinelGroup} from '../support/servers/start-sentin
 import {until} from '../support/until.js';
 import {callMain, COMMAND, type Outcome} from './support/call-main.js';
 import {copiesWithEachClient, PACKAGES as ALL_PACKAGES} from './support/each-client.js';
-import {copyBeside, holdfast} from './support/holdfast.js';
+import {type Copy, copyBeside, holdfast} from './support/holdfast.js';
 
 /** Version 5 of redis ignores `keyPrefix`, which these tests use, so it has a test of its own. */
 const PACKAGES = ALL_PACKAGES.filter((name) => name !== 'redis5');
 
 /** Asks a sentinel for the master `other`, and calls `afterRefusal` while the command still waits. */
 async function askForUnknownMaster(
+  copy: Copy,
   afterRefusal: (sentinel: RedisServer) => Promise<unknown>,
 ): Promise<Outcome> {
   await using sentinel = await startRedis({args: ['--sentinel'], config: ''});
-  const admin = new Redis(sentinel.url, {enableReadyCheck: false, protocol: 2});
+  const admin = new Redis(sentinel.url, {enableReadyCheck: false, protocol: 2}).on(
+    'error',
+    () => {},
+  );
   using _ = closing(() => admin.disconnect());
   const connections = async () =>
     Number(/total_connections_received:(\d+)/.exec(await admin.info('stats'))?.[1]);
@@ -39,11 +43,20 @@ async function askForUnknownMaster(
   const running = callMain(
     [`redis+sentinel://${sentinel.host}:${sentinel.port}/other`],
     ['who', 'x'],
+    copy,
   );
   // The client connects a second time only after it has reported the first reply.
   await until(async () => (await connections()) >= before + 2);
   await afterRefusal(sentinel);
   return await running;
+}
+
+/** Replaces a server by a listener that closes each connection, and keeps no process alive. */
+async function closeEachConnection(server: RedisServer): Promise<void> {
+  await server.kill();
+  const listener = createServer((socket) => socket.destroy()).unref();
+  await once(listener.listen(server.port, server.host), 'listening');
+  setTimeout(() => listener.close(), 10_000).unref();
 }
 
 describe('the command line', function () {
@@ -222,15 +235,29 @@ describe('the command line', function () {
     it('exits with 64 when Sentinel does not know the master', () =>
       expectAll([sentinelUrl('other')], 64, 'No such master'));
 
-    it('exits with 64 when Sentinel does not know the master, and then falls silent', async () => {
-      const {code, stderr} = await askForUnknownMaster((sentinel) => sentinel.pause());
+    const LATER_TROUBLES = {
+      'falls silent': (sentinel: RedisServer) => sentinel.pause(),
+      ends: (sentinel: RedisServer) => sentinel.kill(),
+      'closes each connection': (sentinel: RedisServer) => closeEachConnection(sentinel),
+    };
 
-      expect(stderr).to.contain('No such master');
-      expect(code).to.equal(64);
-    });
+    for (const name of PACKAGES) {
+      for (const [trouble, begin] of Object.entries(LATER_TROUBLES)) {
+        together(
+          `exits with 64 with ${name} when Sentinel does not know the master, and then ${trouble}`,
+          async () => {
+            const {code, stderr} = await askForUnknownMaster(copyWith(name), begin);
 
+            expect(stderr).to.contain('No such master');
+            expect(code).to.equal(64);
+          },
+        );
+      }
+    }
+
+    // The package redis says nothing while a sentinel names a master that is down.
     it('exits with 69 when Sentinel names the master after all, and that master is down', async () => {
-      const {code, stderr} = await askForUnknownMaster(async (sentinel) =>
+      const {code, stderr} = await askForUnknownMaster(copyWith('ioredis'), async (sentinel) =>
         call(sentinel, 'SENTINEL', 'MONITOR', 'other', sentinel.host, `${await freePort()}`, '1'),
       );
 

@@ -3,6 +3,9 @@ import {isIP} from 'node:net';
 import type {SupportedClient} from '../../index.js';
 import type {RedisUrl} from './url.js';
 
+/** `isOfSentinel` is true for an error that a client meets while it asks for its master. */
+export type OnError = (error: Error, source?: {readonly isOfSentinel: boolean}) => void;
+
 /** A Redis client, with one way to connect and close it whichever package it comes from. */
 export interface Connection {
   readonly client: SupportedClient;
@@ -10,7 +13,7 @@ export interface Connection {
    * Connects, and resolves when the client can be used. It retries until `close` is called.
    * `onError` receives every error of the client, also after the connection has been made.
    */
-  connect(onError: (error: Error) => void): Promise<unknown>;
+  connect(onError: OnError): Promise<unknown>;
   /** Reads several keys, before which the client puts its `keyPrefix`. A missing key gives null. */
   mget(keys: string[]): Promise<readonly unknown[]>;
   close(): void;
