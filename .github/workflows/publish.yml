@@ -51,4 +51,11 @@ jobs:
       - uses: actions/download-artifact@v7
         with:
           name: package
-      - run: npm publish ./holdfast-*.tgz --provenance --access public
+      # npm refuses a version such as 1.0.0-rc.1 without a tag.
+      - name: Publish to npm
+        run: |
+          case $GITHUB_REF_NAME in
+            *-*) tag=next ;;
+            *) tag=latest ;;
+          esac
+          npm publish ./holdfast-*.tgz --provenance --access public --tag "$tag"
