@@ -38,7 +38,8 @@ const FOR_HOLDERS: Advice = [
   ],
   [
     /^this process/,
-    'If the holder itself has made this call, it is waiting for itself, which the option `reentrant` of sections avoids. Otherwise release the lock sooner, or raise `timeoutMs`',
+    // `reentrant` is not advised, because only some of the calls with this message accept it.
+    "Other callers of this process were ahead, so let their work end sooner, or raise `timeoutMs`. Only if the holder itself has made this call, it is waiting for itself: then make the call after the holder's work",
   ],
   [/^/, 'Raise `timeoutMs`, or find out why the holder takes so long'],
 ];

@@ -1,5 +1,6 @@
 import {onAbort} from '../common/deadline.js';
 import {outsideSections} from '../common/flow.js';
+import {LockerClosedError} from '../index.js';
 import {LeadershipEndedError, type Ending} from './leadership-ended-error.js';
 import {newController} from '../common/runtime.js';
 
@@ -17,10 +18,10 @@ export class Candidacy {
   constructor(election: string, campaign: readonly AbortSignal[]) {
     this.election = election;
     this.#stopListening = campaign.map((signal) =>
-      onAbort(signal, () => this.end('stopped', signal.reason)),
+      onAbort(signal, () => this.#stop(signal.reason)),
     );
     const aborted = campaign.find((signal) => signal.aborted);
-    if (aborted !== undefined) this.end('stopped', aborted.reason);
+    if (aborted !== undefined) this.#stop(aborted.reason);
   }
 
   /** Aborts when the candidacy ends, with a {@link LeadershipEndedError}. */
@@ -34,5 +35,12 @@ export class Candidacy {
     const options = cause === undefined ? undefined : {cause};
     const reason = new LeadershipEndedError(this.election, ending, options);
     outsideSections(() => this.#controller.abort(reason));
+  }
+
+  #stop(reason: unknown): void {
+    // The advice of a `LockerClosedError` is for a call that comes too late. But closing the locker
+    // is the right way to stop a leader.
+    const isClosing = reason instanceof LockerClosedError;
+    this.end('stopped', isClosing ? new LockerClosedError('The locker is closed') : reason);
   }
 }

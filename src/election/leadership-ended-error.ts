@@ -1,6 +1,6 @@
 import {nameInError} from '../common/printable.js';
 import {recogniseAcrossCopies} from '../common/across-copies.js';
-import {HoldfastError, LockerClosedError} from '../index.js';
+import {HoldfastError} from '../index.js';
 
 /** Why a term has ended. */
 export type Ending = keyof typeof TEXTS;
@@ -28,18 +28,11 @@ export class LeadershipEndedError extends HoldfastError {
     readonly ending: Ending,
     options?: ErrorOptions,
   ) {
-    const why = describeCause(options?.cause);
+    const why = options?.cause instanceof Error ? ` (${options.cause.message})` : '';
     super(`The leadership of ${nameInError(election)} ended: ${TEXTS[ending]}${why}`, options);
   }
 
   static {
     recogniseAcrossCopies(this, 'LeadershipEndedError');
   }
-}
-
-function describeCause(cause: unknown): string {
-  // The advice of a `LockerClosedError` is for a call that comes too late. But closing the locker is
-  // the right way to stop a leader.
-  if (cause instanceof LockerClosedError) return ' (The locker is closed)';
-  return cause instanceof Error ? ` (${cause.message})` : '';
 }

@@ -126,7 +126,9 @@ describe('a term that ends', () => {
     await clock.until(closing);
 
     expect(reasons[0]?.message).to.match(/was stopped \(The locker is closed\)$/);
-    expect(reasons[0]?.cause).to.be.an.instanceOf(LockerClosedError);
+    expect(reasons[0]?.cause)
+      .to.be.an.instanceOf(LockerClosedError)
+      .with.property('message', 'The locker is closed');
     expect(warnings.messages).to.deep.equal([]);
   });
 });

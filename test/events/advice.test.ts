@@ -18,8 +18,28 @@ describe('an error says what to do', () => {
     const ofHolder = await clock.until(messageOf(holder.acquire('a', {timeoutMs: 1})));
 
     expect(ofOther).to.include('Raise `timeoutMs`');
-    expect(ofHolder).to.include('`reentrant`');
+    expect(ofHolder).to.match(/Other callers .* raise `timeoutMs`.* waiting for itself/);
   });
+
+  const HOLD_AND_CALL = {
+    acquire: (locker: Locker) => locker.acquire('a', {timeoutMs: 50}),
+    semaphore: (locker: Locker) => locker.semaphore('a', {permits: 1}).acquire({timeoutMs: 50}),
+    once: (locker: Locker) => locker.once('a', () => new Promise(() => {}), {timeoutMs: 50}),
+  };
+
+  for (const [name, call] of Object.entries(HOLD_AND_CALL)) {
+    it(`and names no option that \`${name}\` refuses, when this process is the holder`, async () => {
+      using clock = new VirtualClock().install();
+      const locker = new Locker(new MemoryRedis({clock}));
+      void call(locker);
+      await clock.advance(10);
+
+      const message = await clock.until(messageOf(call(locker)));
+
+      expect(message).to.include('held by this process');
+      expect(message.match(/`\w+`/g)).to.deep.equal(['`timeoutMs`']);
+    });
+  }
 
   it('when the key of a lock never expires', async () => {
     using clock = new VirtualClock().install();
@@ -43,6 +63,18 @@ describe('an error says what to do', () => {
     await locker.close();
 
     expect(await messageOf(locker.acquire('a'))).to.match(/The locker is closed\. .*new locker/);
+  });
+
+  it('when an `await using` block makes a call while `close` waits for the block', async () => {
+    const locker = new Locker(new MemoryRedis());
+    const lock = await locker.acquire('a');
+    const closing = locker.close({waitMs: 60_000});
+
+    const message = await messageOf(locker.acquire('b'));
+    await lock.release();
+    await closing;
+
+    expect(message).to.match(/The locker is closed\. .*`locker.using`.* Otherwise stop starting/);
   });
 
   it('when a rate limit is used up', async () => {
