@@ -107,6 +107,8 @@ describe('a lock that a worker thread extends', () => {
   });
 
   it('is valid no longer than its key lives without the lock delay, although replies are slow', async function () {
+    // On a very busy machine the slow replies can cost the lock, which then has no validity to check.
+    this.retries(2);
     await using proxy = await startProxy({host: '127.0.0.1', port: Number(redis.options.port)});
     const client = new Redis(proxy.url);
     using _ = closing(() => client.disconnect());
@@ -118,8 +120,7 @@ describe('a lock that a worker thread extends', () => {
     const marginMs = async (lock: Lock): Promise<number> => {
       const validUntil = performance.now() + lock.remainingMs;
       const keyMs = await redis.pttl(keyOf(name));
-      // On a very busy machine the slow replies cost the lock, which then has no validity to check.
-      if (!lock.isHeld) this.skip();
+      lock.assertHeld();
       return performance.now() + keyMs - lockDelayMs - validUntil;
     };
     proxy.delay(400, 'toClient');
