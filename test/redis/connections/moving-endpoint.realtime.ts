@@ -38,8 +38,7 @@ describe('no connection that holdfast opens with redis asks for news of a mainte
 
   for (const topology of TOPOLOGIES) {
     together(`beside the client of a ${topology}`, async () => {
-      const servers = await Servers.start({topology, isSecured: false});
-      await using _servers = {[Symbol.asyncDispose]: () => servers.stop()};
+      await using servers = await Servers.start({topology, isSecured: false});
       const {host, port} = servers.master;
       using endpoint = await startEndpoint({host, port});
       // With a cache, a Cluster or Sentinel client does not lend holdfast its own subscriber.
@@ -54,7 +53,7 @@ describe('no connection that holdfast opens with redis asks for news of a mainte
         Cluster: () => createCluster({...options, rootNodes: [{socket: {host, port}}]}),
       }[topology]() as RedisClientType;
       await client.on('error', () => {}).connect();
-      await using _client = {[Symbol.asyncDispose]: async () => client.destroy()};
+      await using _ = {[Symbol.asyncDispose]: async () => client.destroy()};
       const ofApplication = [...endpoint.sent.keys()];
       const hasSent = (text: string) =>
         [...endpoint.sent.values()].some((all) => all.includes(text));

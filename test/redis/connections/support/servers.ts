@@ -33,7 +33,7 @@ export interface SetUp {
  * A master and its replica: behind one address as in a hosted service, with a sentinel, or as a
  * Cluster in which that master has all hash slots. The replica takes over only when a test says so.
  */
-export class Servers {
+export class Servers implements AsyncDisposable {
   readonly topology: Topology;
   /** The options with which a client trusts secured servers; undefined for other servers. */
   tls: {readonly ca: string; readonly servername: string} | undefined;
@@ -181,6 +181,10 @@ export class Servers {
     await this.#proxy?.stop();
     await Promise.all(this.#all.map((server) => server.stop()));
     await this.#certificate?.[Symbol.asyncDispose]();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
   }
 
   get #replica(): RedisServer {
