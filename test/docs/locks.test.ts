@@ -32,6 +32,8 @@ describe('a section of which one write fails while another write is running', ()
     const options = {keyPrefix: `${newName()}:`, ttlMs: 60_000};
     await using locker = new Locker(clients, options);
     await using rival = new Locker(clients, options);
+    // A release whose script Redis does not know yet would be sent again, behind the rival's request.
+    await locker.using('account:7', () => {});
     const failure = new Error('The disk is full');
     const found = new Deferred<{hasRival: boolean; isAborted: boolean}>();
 
