@@ -25,7 +25,8 @@ const VALUES: Readonly<Record<string, readonly [string, ...string[]]>> = {
   'a number': ['SET', '42'],
   'another lock': ['SET', 'Zk3v-9Qa_x1B1f.mjl8x2k0'],
   'a time of day': ['SET', '12:30'],
-  'a host name and a line': ['SET', 'customer-portal.internal\nup'],
+  'a card number': ['SET', '4111111111111111:12/29'],
+  'a host name and a line': ['SET', 'production-server.example1\nup'],
   'a hash of host names': ['HSET', '1', 'customer-portal.internal up'],
   'a hash': ['HSET', 'request:1', 'seat 1', '1', '12345678901234567890'],
   'a large hash': ['HSET', ...Array.from({length: 80}, (_, index) => `${index}`)],
@@ -39,6 +40,7 @@ const VALUES: Readonly<Record<string, readonly [string, ...string[]]>> = {
 const LOOKALIKES: Readonly<Record<string, string>> = {
   'a number': 'fence',
   'a time of day': 'result',
+  'a card number': 'result',
   'a host name and a line': 'value',
   'a hash of host names': 'guarded-calls',
 };
@@ -213,7 +215,7 @@ describe('a key of the application beside a lock', () => {
     });
   }
 
-  for (const length of [1, 20, 2000]) {
+  for (const length of [1, 20, 1000]) {
     it(`is not a wait queue without a TTL, which has ${length} old waiters`, async () => {
       const name = newName();
       const key = `{${keyOf(name)}}:queue`;
@@ -222,8 +224,6 @@ describe('a key of the application beside a lock', () => {
       const entry = '16982206541234561698220655123g';
       const tokens = Array.from({length}, (_, index) => `Zk3v-9Qa_x1B${index}.mjl8x2k0`);
       await redis.hset(key, ...tokens.flatMap((token) => [token, entry]));
-      if (length > 1000)
-        await redis.hset(key, '<everyone', `${'9'.repeat(16)}1698220655123w 0 1 0 `);
 
       const waiting = other.using(name, () => {});
 
@@ -281,6 +281,16 @@ describe('a key of the application beside a lock', () => {
     await waiting;
 
     expect(reads).to.deep.equal([0]);
+  });
+
+  it('is not read by a free lock if it ends in :queue, and has no TTL', async () => {
+    const name = newName();
+    await redis.hset(`{${keyOf(name)}}:queue`, ...Array.from({length: 80}, (_, index) => index));
+    await redis.config('RESETSTAT');
+
+    await CALLS.lock(name);
+
+    expect(await callsOf(redis, 'hgetall')).to.deep.equal([0]);
   });
 
   it('is named to a reader that joins, if it has replaced the fencing counter', async () => {

@@ -5,9 +5,7 @@
 --   1841377949712385-            that run has returned `undefined`
 --   forgotten 1b9d6bcd-...       `forget` was called; the random part differs for each call
 --
--- @include foreign-key is-error
-local FENCE_DIGITS = 16
-
+-- @include foreign-key is-error fence/next-fence
 local function resultOf(fence, content) return fence .. content end
 
 -- Returns the fencing token of the run that has stored a result, or nil after `forget`.
@@ -16,7 +14,7 @@ local function fenceIn(result)
   return digits and tonumber(digits)
 end
 
--- Returns the beginning of a result: enough for the digits of a fencing token and the separator.
+-- Returns the beginning of a result: enough for the 16 digits of a fencing token and the separator.
 local function headOfResult(result) return string.sub(result, 1, 20) end
 
 local function hasFormOfResult(text)
@@ -24,11 +22,12 @@ local function hasFormOfResult(text)
     or string.find(text, '^forgotten ')
 end
 
--- Whether a text with the form of a result is unlike `12:30` or `forgotten keys`, because it has
--- all digits of a fencing token, or a UUID.
+-- Whether a text with the form of a result is unlike `12:30` or `forgotten keys`, because it has a
+-- UUID, or a fencing token that is within some years of the server's clock.
 local function isSurelyResult(text)
-  return #string.match(text, '^%d*') == FENCE_DIGITS
-    or string.find(text, '^forgotten %x+%-%x+%-%x+%-%x+%-%x+$')
+  local fence = fenceIn(text)
+  if fence then return math.abs(fence - fenceFloor()) < fenceFloor() / 10 end
+  return string.find(text, '^forgotten %x+%-%x+%-%x+%-%x+%-%x+$') ~= nil
 end
 
 -- Returns the stored result, false if there is none, or an error.

@@ -19,33 +19,25 @@ local MAX_PERMITS = 1000
 
 local function processOf(token) return string.sub(token, 1, PROCESS_ID_LENGTH) end
 
--- Whether a text with the form of a token, and with this time, is unlike a host name. A host name
--- of another program, such as `cache-node-a0shard.internal`, can have the same form. But it has no
--- capital letters and its last part has no digits, which holds for only one real token in
--- thousands.
-local function isUnlikeHostName(text, time)
-  return (string.find(processOf(text), '%u') or string.find(time, '%d')) ~= nil
-end
-
--- Whether the value of a lock is a token with the mark of a thief.
+-- Whether the value of a lock is a token with the mark of a thief. A host name of another program,
+-- such as `cache-node-a0shard.internal`, can have the same form. But it has no capital letters and
+-- its last part has no digits, which holds for only one real token in thousands.
 local function isThief(value)
   local time = string.match(value .. ' ', '^0s[%l%d]+%.([%l%d]+) ', FIRST_MARK)
-  return time ~= nil and isUnlikeHostName(value, time)
+  if not time then return false end
+  return (string.find(processOf(value), '%u') or string.find(time, '%d')) ~= nil
 end
 
--- Returns the time of the token with which a text begins, or nil if the text begins otherwise. The
--- time in a token has at least eight digits.
-local function timeOfLeadingToken(text)
+-- Whether a text begins with a token. The time in a token has at least eight digits.
+local function beginsWithToken(text)
   local beforeTime, time = string.match(text .. ' ', '^([%w_-]+)%.([%l%d]+)%s')
-  return time and #beforeTime > PROCESS_ID_LENGTH and #time >= 8 and time or nil
+  return time ~= nil and #beforeTime > PROCESS_ID_LENGTH and #time >= 8
 end
 
-local function beginsWithToken(text) return timeOfLeadingToken(text) ~= nil end
-
--- Whether a text begins with a token that cannot be mistaken for a host name.
+-- Whether a text begins with a token, and not with a host name that has the same form. The id of a
+-- process has a capital letter, except for one id in 500 that an early version has made.
 local function surelyBeginsWithToken(text)
-  local time = timeOfLeadingToken(text)
-  return time ~= nil and isUnlikeHostName(text, time)
+  return beginsWithToken(text) and string.find(processOf(text), '%u') ~= nil
 end
 
 -- Returns the members that stand for a token in the set of readers, one for each permit. The first

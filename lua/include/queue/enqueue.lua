@@ -13,7 +13,7 @@ end
 -- Returns whether the waiter has a place.
 local function enqueue(queue, token, wish, isHeld)
   local known = redis.pcall('HGET', queue, token)
-  if isWrongType(known) or (not known and isForeignQueue(queue)) then return false end
+  if isWrongType(known) or not (known or mayJoinQueue(queue)) then return false end
   -- A second try raises an error, in the form that this server gives to errors of scripts.
   if isError(known) then redis.call('HGET', queue, token) end
 
