@@ -81,6 +81,14 @@ describe('a command with variables that a shell would drop or change', () => {
     expect(printed).to.deep.equal([process.cwd(), process.cwd(), process.cwd(), link]);
   });
 
+  it('is started through the shell with --shell, also beside an exported function', async () => {
+    const env = {'BASH_FUNC_which%%': '() { :; }', NODE_DEBUG: 'child_process'};
+    const one = await start('run', ['--shell', '--', 'true'], env);
+
+    expect(await one.ended).to.equal(0);
+    expect(one.stderr).to.contain('exec "$@"');
+  });
+
   it('is started through the shell if these are only prompts', async () => {
     const cleared = Object.fromEntries(
       Object.keys(process.env)

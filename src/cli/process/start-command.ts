@@ -39,17 +39,37 @@ const SHELL_IDENTIFIER = /^[a-z_]\w*$/i;
  * The variables that dash, bash or BusyBox reset for their own use. `OLDPWD`, `SHLVL` and prompts
  * such as `PS1` are left out: most users export them, and they are not worth an unguarded start.
  */
-const RESET_BY_SHELL =
-  /^(?:COMP_WORDBREAKS|EPOCH(?:REALTIME|SECONDS)|HISTCMD|IFS|LINENO|OPTERR|PPID|S?RANDOM|SECONDS)$/;
+const RESET_BY_SHELL = new Set([
+  'BASH',
+  'BASHPID',
+  'BASH_ARGV0',
+  'BASH_COMMAND',
+  'BASH_EXECUTION_STRING',
+  'BASH_SUBSHELL',
+  'BASH_VERSINFO',
+  'BASH_VERSION',
+  'COMP_WORDBREAKS',
+  'EPOCHREALTIME',
+  'EPOCHSECONDS',
+  'HISTCMD',
+  'IFS',
+  'LINENO',
+  'OPTERR',
+  'PPID',
+  'RANDOM',
+  'SECONDS',
+  'SRANDOM',
+]);
 
 /**
- * The variables that change what a shell does. bash takes its options and functions from them, and
- * dash ends at an invalid `OPTIND`. `BASH_ENV` is left out, because bash ignores it as `/bin/sh`.
+ * The variables that change what our script does. bash takes its options from them, and functions
+ * that replace `echo` or `exec`. dash ends at an invalid `OPTIND`.
  */
-const OBEYED_BY_SHELL = /^(?:BASH(?!_ENV$).*|EXECIGNORE|OPTIND|POSIXLY_CORRECT|SHELLOPTS)$/;
+const OBEYED_BY_SHELL =
+  /^(?:BASHOPTS|BASH_COMPAT|BASH_XTRACEFD|EXECIGNORE|OPTIND|POSIXLY_CORRECT|SHELLOPTS)$|BASH_FUNC.(?:echo|exec)\b/;
 
 const survivesShell = (name: string): boolean =>
-  SHELL_IDENTIFIER.test(name) && !RESET_BY_SHELL.test(name);
+  SHELL_IDENTIFIER.test(name) && !RESET_BY_SHELL.has(name);
 
 const codeOf = (error: unknown): unknown =>
   error instanceof Error && 'code' in error ? error.code : undefined;
