@@ -68,6 +68,7 @@ describe('an error says what to do', () => {
   it('when an `await using` block makes a call while `close` waits for the block', async () => {
     const locker = new Locker(new MemoryRedis());
     const lock = await locker.acquire('a');
+    const waiting = messageOf(locker.using('a', () => {}));
     const closing = locker.close({waitMs: 60_000});
 
     const message = await messageOf(locker.acquire('b'));
@@ -75,6 +76,9 @@ describe('an error says what to do', () => {
     await closing;
 
     expect(message).to.match(/The locker is closed\. .*`locker.using`.* Otherwise stop starting/);
+    expect(await waiting)
+      .to.include('The locker is closed')
+      .and.not.include('`locker.using`');
   });
 
   it('when a rate limit is used up', async () => {
