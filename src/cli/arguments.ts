@@ -12,6 +12,7 @@ export type Values<T extends Options> = ReturnType<typeof parseArgs<{options: T}
 const CONNECTION = {
   redis: {type: 'string', short: 'r', multiple: true},
   cluster: {type: 'boolean'},
+  insecure: {type: 'boolean'},
   'key-prefix': {type: 'string'},
 } as const;
 

@@ -49,6 +49,7 @@ Connection:
                          REDIS_URL, or else redis://127.0.0.1:6379). With
                          several URLs, a majority of the servers must agree
   --cluster              treat the URLs as servers of one Redis Cluster
+  --insecure             with TLS, accept any certificate
   --key-prefix <text>    the keyPrefix of your application's locker
                          (default: lock:)
 `;

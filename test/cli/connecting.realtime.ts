@@ -115,7 +115,7 @@ describe(`the command line with each of ${PACKAGES.join(', ')}`, () => {
 
       await expectAdvice(
         `redis+sentinel://:secret@${sentinel.host}:${sentinel.port}/main`,
-        'Sentinels must accept connections without a password',
+        'For the sentinels, use ?sentinelPassword=',
       ).finally(() => log.mock.restore());
     });
   });

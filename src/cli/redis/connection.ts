@@ -32,15 +32,21 @@ export type CreateConnection = (url: RedisUrl, handshake: Handshake) => Connecti
 export const isOneServer = ({isCluster, master}: RedisUrl): boolean =>
   !isCluster && master === undefined;
 
+/** The options of `tls.connect` for the servers and the sentinels of a URL. */
+export const tlsOptionsOf = (url: RedisUrl): object => ({
+  ...serverNameOf(url),
+  ...(url.isInsecure && {rejectUnauthorized: false}),
+});
+
 /**
  * The options of TLS that send the host name of the URL to the server (SNI). A router chooses the
  * Redis by that name, and neither Node.js nor the clients send it by themselves. A Cluster and a
  * Sentinel group get no name, because the certificate of every server would have to match it.
  */
-export function serverNameOf(url: RedisUrl): {readonly servername?: string} {
+function serverNameOf(url: RedisUrl): {readonly servername?: string} {
   const host = url.hosts[0]?.host;
   const isName = host !== undefined && isIP(host) === 0;
-  return url.isTls && isOneServer(url) && isName ? {servername: host} : {};
+  return isOneServer(url) && isName ? {servername: host} : {};
 }
 
 /** How the clients report that the server has closed the connection. */

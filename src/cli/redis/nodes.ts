@@ -30,7 +30,7 @@ const SERVER_AND_SEPARATOR =
  * @throws {CliError} if a URL is invalid, or the URLs do not fit together.
  */
 export function nodesOf(
-  {redis = [], cluster}: ConnectionValues,
+  {redis = [], cluster, insecure}: ConnectionValues,
   env: Environment,
 ): readonly RedisUrl[] {
   const urls = parseLists(redis.length > 0 ? redis : [urlsInEnvironment(env) ?? DEFAULT_URL]);
@@ -39,7 +39,14 @@ export function nodesOf(
   const repeated = addresses.find((address, index) => addresses.indexOf(address) < index);
   if (repeated !== undefined) throw usageError(`Expected different servers, got ${repeated} twice`);
 
-  return cluster ? [clusterOf(urls)] : urls;
+  const nodes = cluster ? [clusterOf(urls)] : urls;
+  return insecure ? nodes.map((node) => acceptingAnyCertificate(node)) : nodes;
+}
+
+function acceptingAnyCertificate(node: RedisUrl): RedisUrl {
+  if (node.isTls || node.sentinel?.isTls === true) return {...node, isInsecure: true};
+  const warning = `--insecure has no effect on ${node.address}, which does not use TLS`;
+  return {...node, warnings: [...node.warnings, warning]};
 }
 
 /** Returns the list of URLs that the environment has, if any. */

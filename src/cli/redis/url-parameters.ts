@@ -13,10 +13,18 @@ import {usageError, type CliError} from '../exit.js';
 
 /** What the part of a URL before the `?` says. A text is empty if the URL leaves it out. */
 interface BeforeQuery {
+  readonly isSentinel: boolean;
   readonly isTls: boolean;
   readonly db: string;
   readonly username: string;
   readonly password: string;
+}
+
+/** How to connect to the sentinels of a master. */
+export interface SentinelAccess {
+  readonly isTls: boolean;
+  readonly username: string | undefined;
+  readonly password: string | undefined;
 }
 
 /** The settings of a connection that parameters can affect. `RedisUrl` describes them. */
@@ -26,6 +34,7 @@ interface Settings {
   readonly db: number;
   readonly username: string | undefined;
   readonly password: string | undefined;
+  readonly sentinel?: SentinelAccess;
   readonly keyPrefix: string;
   readonly warnings: readonly string[];
 }
@@ -46,7 +55,7 @@ const IMPORTANT = [
     subject: 'TLS',
     names: /tls|ssl|cert|secure|verif|encrypt|unauthorized|servername|^sni$|^ca(?:file|path)?$/,
     advice:
-      'For TLS, use rediss:// or ?tls=true. The certificate is always verified: to trust your own, set NODE_EXTRA_CA_CERTS',
+      'For TLS, use rediss:// or ?tls=true. To trust your own certificate, set NODE_EXTRA_CA_CERTS, and to accept any, use --insecure',
   },
   {
     subject: 'the database',
@@ -93,6 +102,7 @@ export function readParameters(query: string, before: BeforeQuery): Settings {
   const mayQuote = !parameters.some(
     ([name, value]) => /pass|pwd/i.test(name) || /password|(?:pass|pwd)=/i.test(value),
   );
+  const forSentinels = before.isSentinel ? parameters.filter((each) => isForSentinels(each)) : [];
 
   return {
     isTls: agreed('TLS', tlsWishes) ?? false,
@@ -101,27 +111,42 @@ export function readParameters(query: string, before: BeforeQuery): Settings {
     // As in ioredis, a user or a password before the "@" takes precedence.
     username: before.username || search.get('username') || undefined,
     password: before.password || search.get('password') || undefined,
+    ...(forSentinels.length > 0 && {sentinel: sentinelAccessOf(search)}),
     keyPrefix: agreed('keyPrefix', search.getAll('keyPrefix')) ?? '',
     warnings: parameters
-      .filter((parameter) => !isUnderstood(parameter))
+      .filter((parameter) => !isUnderstood(parameter) && !forSentinels.includes(parameter))
       .map((parameter) => warnOrRefuse(parameter, mayQuote)),
   };
 }
 
 /** Whether an `@` is plausible in this `name=value`, as it is in `connectionName=cron@web-1`. */
 export const mayContainAtSign = (pair: string): boolean =>
-  /^(?:\w*name|password|keyPrefix)=/i.test(pair);
+  /^(?:\w*name|(?:sentinel)?password|keyPrefix)=/i.test(pair);
 
 const isUnderstood = ([name, value]: Parameter): boolean =>
   SUPPORTED.has(name) ||
   tlsWishOf([name, value]) !== undefined ||
   (name === 'family' && FAMILY.test(value));
 
+const isForSentinels = ([name, value]: Parameter): boolean =>
+  name === 'sentinelUsername' ||
+  name === 'sentinelPassword' ||
+  (name === 'sentinelTls' && booleanOf(value) !== undefined);
+
+const sentinelAccessOf = (search: URLSearchParams): SentinelAccess => ({
+  isTls: agreed('sentinelTls', search.getAll('sentinelTls').map(booleanOf)) ?? false,
+  username: agreed('sentinelUsername', search.getAll('sentinelUsername')) || undefined,
+  password: agreed('sentinelPassword', search.getAll('sentinelPassword')) || undefined,
+});
+
 /** Returns whether a parameter turns TLS on or off, or undefined if it does neither. */
 function tlsWishOf([name, value]: Parameter): boolean | undefined {
   // Python's way to ask for a verified certificate, which is what holdfast does anyway.
   if (name === 'ssl_cert_reqs' && /^(?:cert_)?required$/i.test(value)) return true;
-  if (!/^(?:tls|ssl)$/i.test(name)) return undefined;
+  return /^(?:tls|ssl)$/i.test(name) ? booleanOf(value) : undefined;
+}
+
+function booleanOf(value: string): boolean | undefined {
   if (/^(?:true|1|yes|on)$/i.test(value)) return true;
   return /^(?:false|0|no|off)$/i.test(value) ? false : undefined;
 }

@@ -17,9 +17,9 @@
 import {existsSync} from 'node:fs';
 
 import {usageError, type CliError} from '../exit.js';
-import {mayContainAtSign, readParameters} from './url-parameters.js';
+import {mayContainAtSign, readParameters, type SentinelAccess} from './url-parameters.js';
 
-interface Endpoint {
+export interface Endpoint {
   readonly host: string;
   readonly port: number;
 }
@@ -36,10 +36,14 @@ export interface RedisUrl {
   readonly master?: string | undefined;
   readonly isCluster: boolean;
   readonly isTls: boolean;
+  /** Present if the user accepts any certificate. */
+  readonly isInsecure?: true;
   /** The IP version to which host names are resolved: 4, 6, or 0 for both. */
   readonly family: number;
   readonly username: string | undefined;
   readonly password: string | undefined;
+  /** Present if a parameter says how to connect to the sentinels. The fields above are the master's. */
+  readonly sentinel?: SentinelAccess;
   readonly db: number;
   /** Present if only the parameter `db` chooses a database other than 0, on a URL with a host. */
   readonly isDbOnlyParameter?: true;
@@ -120,6 +124,7 @@ export function parseRedisUrl(url: string): RedisUrl {
   const hosts = hostList?.split(',').map((host) => endpointOf(host, defaultPort)) ?? [];
   const [username = '', ...passwordParts] = userInfo.split(':');
   const settings = readParameters(query, {
+    isSentinel: kind === 'sentinel',
     isTls: TLS_SCHEMES.has(scheme),
     db: groups['db'] ?? '',
     username: decoded(username),
@@ -216,7 +221,7 @@ function endpointOf(text: string, defaultPort: number): Endpoint {
   return {host: hostname.replaceAll(/^\[|\]$/g, ''), port: Number(port || defaultPort)};
 }
 
-const textOf = ({host, port}: Endpoint): string =>
+export const textOf = ({host, port}: Endpoint): string =>
   `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
 function decoded(text: string): string {
