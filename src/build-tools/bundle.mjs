@@ -7,6 +7,7 @@
 // The dependencies are bundled too. p-retry must be, because it is published only as an ES module,
 // which Jest cannot load with `require`.
 import {readFileSync, rmSync, writeFileSync} from 'node:fs';
+import {dirname, relative, resolve, sep} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {build} from 'rolldown';
 import {dts} from 'rolldown-plugin-dts';
@@ -97,7 +98,13 @@ const publicApi = {
   name: 'public-api',
   resolveId: {
     filter: {id: /^(?:\.\.\/)+(?:testing\/)?index\.js$/},
-    handler: (id) => ({id: id.replace(/^(?:\.\.\/)+/, '../'), external: true}),
+    handler(id, importer) {
+      const entry = relative(FROM, resolve(dirname(importer), id)).replaceAll(sep, '/');
+      // A folder inside the library can have an index.js too.
+      return ENTRIES.includes(entry.slice(0, -'.js'.length))
+        ? {id: `../${entry}`, external: true}
+        : null;
+    },
   },
 };
 

@@ -21,14 +21,18 @@ const scriptIn = (file) => ({
     .filter(({text}) => text !== ''),
 });
 
-const isUtility = (file) => file.startsWith('utilities');
+/** The folders whose scripts the locker does not use. */
+const SEPARATE_FOLDERS = ['utilities', 'check'];
 
 export const lockerScripts = () =>
   luaFiles(folder)
-    .filter((file) => !isUtility(file))
+    .filter((file) => !SEPARATE_FOLDERS.some((name) => file.startsWith(name)))
     .map(scriptIn);
 
-export const utilityScripts = () => luaFiles(folder).filter(isUtility).map(scriptIn);
+export const scriptsIn = (name) =>
+  luaFiles(folder)
+    .filter((file) => file.startsWith(name))
+    .map(scriptIn);
 
 const joined = (parts) => parts.map(({text}) => text).join('');
 

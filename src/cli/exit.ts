@@ -8,6 +8,8 @@ export const EXIT = {
   ok: 0,
   /** Nobody holds the lock. */
   free: 1,
+  /** The setup does not pass `check`. */
+  unsafe: 1,
   /** The command line is invalid. */
   usage: 64,
   /** Redis is not available, or too few nodes have replied. */

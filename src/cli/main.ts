@@ -3,6 +3,7 @@ import {readFileSync} from 'node:fs';
 import {HoldfastError, LockLostError, LockTimeoutError, NodeError, QuorumError} from '../index.js';
 import {parse} from './arguments.js';
 import type {Command, Context} from './command.js';
+import {check} from './commands/check.js';
 import {demo} from './commands/demo.js';
 import {elect} from './commands/elect.js';
 import {limit} from './commands/limit.js';
@@ -23,6 +24,7 @@ export const commands: Readonly<Record<string, Command>> = {
   list,
   release,
   limit,
+  check,
   demo,
 };
 
@@ -35,7 +37,8 @@ Run "holdfast <command> --help" to see the options of a command, and
 "holdfast --version" to see the version.
 
 "run" and "elect" exit with the code of your command. holdfast's own codes are:
-  1    who, release: nobody holds the lock; limit: no calls are counted
+  1    who, release: nobody holds the lock; limit: no calls are counted;
+       check: the setup does not pass
   64   the command line or the URL is invalid
   69   Redis cannot be reached, or too few servers reply
   75   somebody else holds the lock

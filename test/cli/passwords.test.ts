@@ -22,6 +22,7 @@ const URLS = [
   '/run/redis.sock&password=*',
   'redis+sentinel://me:*@one:26379,two/main',
   'redis+sentinel://one/main?password=*',
+  'redis+sentinel://one/main?sentinelUsername=me&sentinelPassword=*&db=1',
   'redis://:*@one:6379,redis://:*@two:6379',
 ];
 

@@ -9,6 +9,7 @@ export type OnError = (error: Error, source?: {readonly isOfSentinel: boolean}) 
 /** A Redis client, with one way to connect and close it whichever package it comes from. */
 export interface Connection {
   readonly client: SupportedClient;
+  readonly handshake: Handshake;
   /**
    * Connects, and resolves when the client can be used. It retries until `close` is called.
    * `onError` receives every error of the client, also after the connection has been made.
@@ -16,6 +17,8 @@ export interface Connection {
   connect(onError: OnError): Promise<unknown>;
   /** Reads several keys, before which the client puts its `keyPrefix`. A missing key gives null. */
   mget(keys: string[]): Promise<readonly unknown[]>;
+  /** Resolves if the server accepts the subscription. The messages are dropped. */
+  subscribe(channels: string[]): Promise<unknown>;
   close(): void;
 }
 
@@ -44,7 +47,7 @@ export const tlsOptionsOf = (url: RedisUrl): object => ({
  * Sentinel group get no name, because the certificate of every server would have to match it.
  */
 function serverNameOf(url: RedisUrl): {readonly servername?: string} {
-  const host = url.hosts[0]?.host;
+  const host = url.serverName ?? url.hosts[0]?.host;
   const isName = host !== undefined && isIP(host) === 0;
   return isOneServer(url) && isName ? {servername: host} : {};
 }

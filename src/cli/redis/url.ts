@@ -30,6 +30,8 @@ export interface RedisUrl {
   readonly address: string;
   /** The server, the Sentinels, or some servers of the Cluster. Empty for a Unix socket. */
   readonly hosts: readonly Endpoint[];
+  /** The host name that TLS verifies, if `hosts` has one of its addresses in place of the name. */
+  readonly serverName?: string;
   /** The path of the Unix socket. */
   readonly path?: string | undefined;
   /** The name of the master that the Sentinels watch. */

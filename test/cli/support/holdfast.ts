@@ -15,7 +15,7 @@ const COMPILED = join(ROOT, '.cache');
 const BIN_PATH = 'dist/cli/bin.js';
 
 /** The packages that the command line imports, apart from the clients. */
-const BUNDLED_PACKAGES = ['abort-controller-x', 'p-retry'];
+const BUNDLED_PACKAGES = ['abort-controller-x', 'cluster-key-slot', 'p-retry'];
 
 /** The executable of the command line. */
 export const BIN: string = join(PACKAGE, BIN_PATH);

@@ -1,0 +1,169 @@
+// Gathers the facts about all nodes. Each node is examined by itself, because a quorum would hide a
+// node that does not work.
+//
+// The check changes no setting, and writes only keys with random names, which expire. It connects
+// only to the addresses of the URL, and to the servers that its sentinels or its Cluster name. The
+// replicas of a plain server are left out, because no client would send them the password.
+
+import assert from 'node:assert';
+
+import {Locker} from '../../../index.js';
+import {adaptForLocker} from '../../../redis/clients/cluster/cluster-prefix.js';
+import {CliError} from '../../exit.js';
+import {connect} from '../../redis/connect.js';
+import {isOneServer, type Connection, type CreateConnection} from '../../redis/connection.js';
+import type {RedisUrl} from '../../redis/url.js';
+import type {NodeFacts, SentinelFacts, ServerFacts, Settings, Setup, TrialFacts} from '../facts.js';
+import {namesOnMasters, readSlots} from './cluster.js';
+import {doNotificationsArrive} from './notifications.js';
+import {findMissingPermissions} from './permissions.js';
+import {readSentinels} from './sentinels.js';
+import {readBehindProxy, readServer} from './server.js';
+import {tryHeldLock, tryLocks, type Intrusion} from './trial.js';
+import {reasonOf, Visits} from './visits.js';
+
+/** How long one call of the trial may take. */
+const TIMEOUT_MS = 5000;
+
+/** @throws {CliError} if no majority of the nodes can be reached. */
+export async function examine(
+  create: CreateConnection,
+  urls: readonly RedisUrl[],
+  settings: Settings,
+): Promise<Setup> {
+  const errors: CliError[] = [];
+  const examineNode = (url: RedisUrl): Promise<NodeFacts> =>
+    new Examination(create, url, settings).run().catch((error: unknown) => {
+      if (!(error instanceof CliError)) throw error;
+      errors.push(error);
+      const unreached = [reasonOf(url, error)];
+      return {url, trial: undefined, servers: [], sentinels: [], unreached, isProxy: false};
+    });
+
+  const nodes = await Promise.all(urls.map((url) => examineNode(url)));
+  if (errors.length >= urls.length / 2) throw errors[0];
+  return {...settings, nodes};
+}
+
+/** The examination of one node. */
+class Examination {
+  readonly #create: CreateConnection;
+  readonly #url: RedisUrl;
+  readonly #settings: Settings;
+  readonly #visits: Visits;
+  readonly #name = `holdfast-check:${crypto.randomUUID()}`;
+  readonly #servers: ServerFacts[] = [];
+  #sentinels: readonly SentinelFacts[] = [];
+  /** On a Cluster, a name on each master. */
+  #otherNames: readonly string[] = [];
+  #isProxy = false;
+
+  constructor(create: CreateConnection, url: RedisUrl, settings: Settings) {
+    this.#create = create;
+    this.#url = url;
+    this.#settings = settings;
+    this.#visits = new Visits(create);
+  }
+
+  /** @throws {CliError} if the node cannot be reached. */
+  async run(): Promise<NodeFacts> {
+    const trial = await this.#withConnection(async (one) => {
+      this.#isProxy = one.handshake === 'minimal';
+      await this.#readMembers();
+      return this.#withConnection((other) => this.#try(one, other));
+    });
+    return {
+      url: this.#url,
+      trial,
+      // Without any server, the rules would say nothing in place of "unknown".
+      servers: this.#servers.length > 0 ? this.#servers : [{address: this.#url.address}],
+      sentinels: this.#sentinels,
+      unreached: this.#visits.unreached,
+      isProxy: this.#isProxy,
+    };
+  }
+
+  /** Reads the servers that the sentinels or the Cluster name. */
+  async #readMembers(): Promise<void> {
+    const url = this.#url;
+    const visits = this.#visits;
+    if (url.master !== undefined) {
+      const {sentinels, members} = await readSentinels(visits, url, url.master);
+      this.#sentinels = sentinels;
+      this.#servers.push(...(await visits.toMembers(url, members, readServer)));
+    } else if (url.isCluster) {
+      const ranges = (await visits.toMembers(url, url.hosts, readSlots)).flat();
+      const members = ranges.flatMap(({master, replicas}) => [master].concat(replicas));
+      this.#otherNames = namesOnMasters(
+        ranges,
+        url.keyPrefix + this.#settings.keyPrefix,
+        this.#name,
+      );
+      this.#servers.push(...(await visits.toMembers(url, members, readServer)));
+    }
+  }
+
+  async #try(one: Connection, other: Connection): Promise<TrialFacts> {
+    const name = this.#name;
+    const otherNames = this.#otherNames;
+    const {adapters, takenOverPrefix} = adaptForLocker([one.client]);
+    const [client] = adapters;
+    assert(client !== undefined);
+    const keyOf = (each: string): string => takenOverPrefix + this.#settings.keyPrefix + each;
+
+    const outcome = await this.#withLocker(one, (holder) =>
+      this.#withLocker(other, (rival) => {
+        const intrude = (): Promise<readonly Intrusion[]> => this.#intrude(rival);
+        return tryLocks({lockers: [holder, rival], name, otherNames, intrude});
+      }),
+    );
+    const doLocksWork = outcome.failure === undefined && outcome.isExclusive !== false;
+    // The locks are released, so their keys are free for these tries.
+    return {
+      ...outcome,
+      missingPermissions: await findMissingPermissions(client, [name, ...otherNames].map(keyOf)),
+      doNotificationsArrive: doLocksWork
+        ? await doNotificationsArrive(client, keyOf(name))
+        : undefined,
+    };
+  }
+
+  /** Tries the held lock from other connections, and reads the server behind each of them. */
+  async #intrude(rival: Locker): Promise<readonly Intrusion[]> {
+    // Sentinels and a Cluster name their master themselves, so one further connection is enough.
+    if (!isOneServer(this.#url)) return [await tryHeldLock(rival, this.#name)];
+
+    const intrusions = await this.#visits.toEntrances(this.#url, async (connection, entrance) => {
+      this.#servers.push(await this.#readEntrance(connection, entrance));
+      return this.#withLocker(connection, (locker) => tryHeldLock(locker, this.#name), 0);
+    });
+    // An address that could not be reached may lead to another server.
+    return this.#visits.unreached.length > 0 ? [...intrusions, undefined] : intrusions;
+  }
+
+  #readEntrance(connection: Connection, entrance: RedisUrl): Promise<ServerFacts> {
+    if (!this.#isProxy) return readServer(connection, entrance);
+    // Random keys lead to different servers behind the proxy.
+    const key = `${this.#settings.keyPrefix}holdfast-check:${crypto.randomUUID()}`;
+    return readBehindProxy(connection, entrance, key);
+  }
+
+  async #withConnection<T>(use: (connection: Connection) => Promise<T>): Promise<T> {
+    const [connection] = await connect(this.#create, [this.#url]);
+    assert(connection !== undefined);
+    return use(connection).finally(() => connection.close());
+  }
+
+  async #withLocker<T>(
+    {client}: Connection,
+    use: (locker: Locker) => Promise<T>,
+    replicas = this.#settings.replicas,
+  ): Promise<T> {
+    const locker = new Locker(client, {...this.#settings, replicas, timeoutMs: TIMEOUT_MS});
+    try {
+      return await use(locker);
+    } finally {
+      await locker.close();
+    }
+  }
+}

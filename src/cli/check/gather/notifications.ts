@@ -1,0 +1,29 @@
+import {within} from '../../../common/within.js';
+import {channelOf} from '../../../protocol/notification.js';
+import type {RedisClient} from '../../../redis/clients/client.js';
+import {runScript} from '../../../redis/clients/run-script.js';
+import {tryPublish} from '../../../redis/scripts.generated.js';
+import {REPLY_WITHIN_MS} from './visits.js';
+
+/** Resolves to whether a message that a script for this lock publishes reaches a subscriber. */
+export async function doNotificationsArrive(
+  client: RedisClient,
+  lockKey: string,
+): Promise<boolean> {
+  const processId = `check-${crypto.randomUUID()}`;
+  let onArrival: (hasArrived: true) => void;
+  const arrived = new Promise<true>((resolve) => (onArrival = resolve));
+  const subscription = client.subscribe?.(channelOf(processId), (message) => {
+    if (message !== undefined) onArrival(true);
+  });
+
+  const publishAndWait = async (): Promise<boolean> => {
+    await subscription?.ready;
+    // The reply is the number of receivers, or the text of a refusal.
+    const reply = await runScript(client, tryPublish, [lockKey], [processId]);
+    return /^\d+$/.test(String(reply)) && arrived;
+  };
+  return within(REPLY_WITHIN_MS, publishAndWait())
+    .catch(() => false)
+    .finally(() => subscription?.unsubscribe());
+}

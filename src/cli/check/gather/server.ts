@@ -1,0 +1,115 @@
+// Reads what one server says about itself. Hosted services and restricted users refuse some of these
+// commands, so a refusal only leaves facts out.
+
+import {within} from '../../../common/within.js';
+import {readInfo} from '../../../redis/check-scripts.generated.js';
+import {clientOf} from '../../../redis/clients/index.js';
+import {runScript} from '../../../redis/clients/run-script.js';
+import {parseServers} from '../../../redis/clients/sentinel/replies.js';
+import type {Connection} from '../../redis/connection.js';
+import type {RedisUrl} from '../../redis/url.js';
+import type {ServerFacts} from '../facts.js';
+import {ask, REPLY_WITHIN_MS} from './visits.js';
+
+/** The fields of `INFO`, or some settings of `CONFIG GET`, by their names. */
+type Fields = ReadonlyMap<string, string>;
+
+export async function readServer(
+  connection: Connection,
+  {address}: RedisUrl,
+): Promise<ServerFacts> {
+  const read = (command: string, ...args: string[]): Promise<unknown> =>
+    ask(connection, command, ...args).catch(() => undefined);
+
+  const sentAt = Date.now();
+  const reply = await read('INFO');
+  const roundTripMs = Date.now() - sentAt;
+  // Redis 6.2 takes only one section or pattern in a command.
+  const [counts, ...settings] = await Promise.all([
+    read('INFO', 'commandstats'),
+    read('CONFIG', 'GET', '*appendfsync*'),
+    read('CONFIG', 'GET', 'cluster-require-full-coverage'),
+  ]);
+
+  const info = fieldsOf(reply);
+  const serverUs = countIn(info, 'server_time_usec');
+  return {
+    address,
+    ...factsOfInfo(info),
+    ...factsOfSettings(new Map(parseServers(settings).flatMap((each) => Object.entries(each)))),
+    wasFlushed: wasFlushed(fieldsOf(counts)),
+    roundTripMs: reply === undefined ? undefined : roundTripMs,
+    aheadMs: serverUs === undefined ? undefined : serverUs / 1000 - sentAt - roundTripMs / 2,
+  };
+}
+
+/** Reads the facts of the server to which a proxy sends this key. */
+export async function readBehindProxy(
+  {client}: Connection,
+  {address}: RedisUrl,
+  key: string,
+): Promise<ServerFacts> {
+  const reading = runScript(clientOf(client), readInfo, [key], []);
+  const info = fieldsOf(await within(REPLY_WITHIN_MS, reading).catch(() => undefined));
+  return {address, ...factsOfInfo(info), wasFlushed: wasFlushed(info)};
+}
+
+function fieldsOf(reply: unknown): Fields {
+  const lines = typeof reply === 'string' ? reply.matchAll(/^(\w+):(.*)$/gm) : [];
+  return new Map(Array.from(lines, ([, name = '', value = '']) => [name, value]));
+}
+
+const factsOfInfo = (info: Fields): Partial<ServerFacts> => ({
+  id: textIn(info, 'run_id', /^\w+$/),
+  version: textIn(info, 'redis_version', /^\d+\.\d+[\w.-]*$/),
+  role: choiceIn(info, 'role', {master: 'master', slave: 'replica'} as const),
+  isInCluster: choiceIn(info, 'cluster_enabled', {0: false, 1: true}),
+  replicationId: textIn(info, 'master_replid', /^\w+$/),
+  replicaCount: replicaCountOf(info),
+  evictionPolicy: textIn(info, 'maxmemory_policy', /^[\w-]+$/),
+  maxBytes: countIn(info, 'maxmemory'),
+  evictedKeys: countIn(info, 'evicted_keys'),
+  isAppendOnly: choiceIn(info, 'aof_enabled', {0: false, 1: true}),
+});
+
+const factsOfSettings = (settings: Fields): Partial<ServerFacts> => ({
+  appendfsync: textIn(settings, 'appendfsync', /^(?:always|everysec|no)$/),
+  skipsFsyncWhileSaving: choiceIn(settings, 'no-appendfsync-on-rewrite', {no: false, yes: true}),
+  needsFullCoverage: choiceIn(settings, 'cluster-require-full-coverage', {no: false, yes: true}),
+});
+
+/** `connected_slaves` includes the replicas that are still being filled, and confirm nothing. */
+function replicaCountOf(info: Fields): number | undefined {
+  const connected = countIn(info, 'connected_slaves');
+  const filling = [...info].filter(
+    ([name, value]) => /^slave\d+$/.test(name) && /\bstate=(?!online\b)/.test(value),
+  );
+  return connected === undefined ? undefined : Math.max(0, connected - filling.length);
+}
+
+function wasFlushed(counts: Fields): boolean | undefined {
+  // A server that counts commands has counted ours.
+  if (![...counts.keys()].some((name) => name.startsWith('cmdstat_'))) return undefined;
+  const flushes = [counts.get('cmdstat_flushdb'), counts.get('cmdstat_flushall')];
+  return flushes.some((count) => count !== undefined && !count.startsWith('calls=0,'));
+}
+
+/** No real value is longer. */
+const MAX_VALUE_LENGTH = 100;
+
+/** Returns a field if it has the expected form. */
+function textIn(fields: Fields, name: string, form: RegExp): string | undefined {
+  const text = fields.get(name) ?? '';
+  return text.length <= MAX_VALUE_LENGTH && form.test(text) ? text : undefined;
+}
+
+function countIn(fields: Fields, name: string): number | undefined {
+  const digits = textIn(fields, name, /^\d+$/);
+  return digits === undefined ? undefined : Number(digits);
+}
+
+const choiceIn = <T>(
+  fields: Fields,
+  name: string,
+  choices: Readonly<Record<string, T>>,
+): T | undefined => Object.entries(choices).find(([text]) => text === fields.get(name))?.[1];

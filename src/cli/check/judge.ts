@@ -1,0 +1,51 @@
+// Applies each rule to each node or server, and merges equal verdicts into one finding.
+
+import type {Setup} from './facts.js';
+import {RULES} from './rules/index.js';
+import {LEVELS, type Rule, type Verdict} from './rules/rule.js';
+
+export interface Finding extends Verdict {
+  readonly id: string;
+  /** The addresses of the servers or nodes that the finding is about. */
+  readonly servers: readonly string[];
+}
+
+/** Returns the findings, the worst first. */
+export function judge(setup: Setup): readonly Finding[] {
+  const findings = RULES.flatMap((rule) => findingsOf(rule, setup));
+  return LEVELS.flatMap((level) => findings.filter((finding) => finding.level === level));
+}
+
+function findingsOf(rule: Rule, setup: Setup): readonly Finding[] {
+  const merged = new Map<string, {readonly verdict: Verdict; readonly servers: Set<string>}>();
+  for (const {address, verdict} of verdictsOf(rule, setup)) {
+    if (verdict === undefined) continue;
+    const key = JSON.stringify(verdict);
+    const same = merged.get(key) ?? {verdict, servers: new Set()};
+    same.servers.add(address);
+    merged.set(key, same);
+  }
+
+  const findings = Array.from(merged.values(), ({verdict, servers}) => ({
+    id: rule.id,
+    ...verdict,
+    servers: [...servers],
+  }));
+  const troubles = findings.filter(({level}) => level !== 'ok');
+  // "ok" speaks for the whole setup, including any server that could not be examined.
+  const isComplete = setup.nodes.every(({unreached}) => unreached.length === 0);
+  return troubles.length === 0 && isComplete ? findings : troubles;
+}
+
+const verdictsOf = (
+  rule: Rule,
+  setup: Setup,
+): readonly {readonly address: string; readonly verdict: Verdict | undefined}[] =>
+  setup.nodes.flatMap((node) =>
+    'judgeNode' in rule
+      ? {address: node.url.address, verdict: rule.judgeNode(node, setup)}
+      : node.servers.map((server) => ({
+          address: server.address,
+          verdict: rule.judgeServer(server, node, setup),
+        })),
+  );

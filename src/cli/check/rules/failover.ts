@@ -1,0 +1,133 @@
+// The rules about what happens to locks when a replica replaces its master.
+
+import {isOneServer} from '../../redis/connection.js';
+import type {NodeFacts, ServerFacts} from '../facts.js';
+import {notInInfo, ok, type NodeRule, type ServerRule} from './rule.js';
+
+export const failover: ServerRule = {
+  id: 'failover',
+  judgeServer({role, replicaCount}, {url}, {replicas: required}) {
+    if (role === 'replica') return undefined;
+    if (replicaCount === undefined) return notInInfo('whether a replica can replace it');
+    if (replicaCount < required) {
+      return {
+        level: 'error',
+        message: `The master has ${replicaCount} of ${required} replicas, so no lock is granted`,
+        cure: 'Add a replica, or lower the option `replicas`',
+      };
+    }
+    if (replicaCount > 0 && required === 0) {
+      return {
+        level: 'warning',
+        message:
+          'A replica that replaces the master can lack the newest locks, and grant them again',
+        cure: 'Give the locker the option `replicas: 1`, and check again with --replicas 1',
+      };
+    }
+    if (replicaCount > required) return ok('The master has enough replicas');
+    // A provider may hide its replicas.
+    if (replicaCount === 0 && isOneServer(url)) return ok('Redis shows no replica');
+    return {
+      level: 'note',
+      message: 'The master has no spare replica, so its locks stop when one server fails',
+      cure: 'Add a replica',
+    };
+  },
+};
+
+export const replicas: NodeRule = {
+  id: 'replicas',
+  judgeNode(node) {
+    const isExamined = (master: ServerFacts): boolean =>
+      new Set(replicasOf(master, node).map(({id}) => id)).size >= (master.replicaCount ?? 0);
+    if (mastersOf(node).every(isExamined)) return undefined;
+    return {
+      level: 'unknown',
+      message: 'Some replicas were not examined, whose settings count after a failover',
+      cure: 'Give each replica the settings of its master',
+    };
+  },
+};
+
+/** A lock's validity allows for clocks that differ by this share of the TTL. */
+const CLOCK_SHARE_OF_TTL = 0.06;
+
+export const clocks: NodeRule = {
+  id: 'clocks',
+  judgeNode(node, {replicas: required, ttlMs}) {
+    if (required === 0 || node.trial === undefined) return undefined;
+    const limitMs = CLOCK_SHARE_OF_TTL * ttlMs;
+    const gaps = mastersOf(node).flatMap((master) => gapsOf(master, replicasOf(master, node)));
+    const apartMs = Math.round(Math.max(...gaps.map(({atLeastMs}) => atLeastMs)));
+    if (apartMs >= limitMs) {
+      return {
+        level: 'warning',
+        message: `The clocks of a master and a replica are ${apartMs} ms apart, so locks can expire early in a failover`,
+        cure: 'Run NTP on all servers',
+      };
+    }
+    if (gaps.length > 0 && gaps.every(({atMostMs}) => atMostMs < limitMs)) {
+      return ok('The clocks of masters and replicas agree');
+    }
+    return {
+      level: 'unknown',
+      message:
+        'The clock of a replica cannot be compared. If it is ahead, locks expire early there',
+      cure: 'Run NTP on all servers',
+    };
+  },
+};
+
+/** How far two clocks are apart. A round trip does not show when the server has read its clock. */
+interface Gap {
+  readonly atLeastMs: number;
+  readonly atMostMs: number;
+}
+
+const ANY_GAP: Gap = {atLeastMs: 0, atMostMs: Infinity};
+
+/** Includes an unknown gap if the master has no replica yet, or one that was not examined. */
+function gapsOf(master: ServerFacts, examined: readonly ServerFacts[]): readonly Gap[] {
+  const gaps = examined.map((replica) => gapBetween(master, replica));
+  return gaps.length >= Math.max(1, master.replicaCount ?? 0) ? gaps : [...gaps, ANY_GAP];
+}
+
+function gapBetween(one: ServerFacts, other: ServerFacts): Gap {
+  if (one.aheadMs === undefined || other.aheadMs === undefined) return ANY_GAP;
+  const measuredMs = Math.abs(one.aheadMs - other.aheadMs);
+  const doubtMs = ((one.roundTripMs ?? 0) + (other.roundTripMs ?? 0)) / 2;
+  return {atLeastMs: measuredMs - doubtMs, atMostMs: measuredMs + doubtMs};
+}
+
+const mastersOf = ({servers}: NodeFacts): readonly ServerFacts[] =>
+  servers.filter(({role}) => role === 'master');
+
+const replicasOf = (master: ServerFacts, {servers}: NodeFacts): readonly ServerFacts[] =>
+  servers.filter(
+    ({role, replicationId}) => role === 'replica' && replicationId === master.replicationId,
+  );
+
+export const ttl: NodeRule = {
+  id: 'ttl',
+  judgeNode({url}, {ttlMs}) {
+    const seconds = url.isCluster ? 40 : 20;
+    if (isOneServer(url) || ttlMs >= seconds * 1000) return undefined;
+    return {
+      level: 'note',
+      message: 'With the default timeouts of Redis, held locks run out during a failover',
+      cure: `Give the locker a \`ttlMs\` of ${seconds} s, and check again with --ttl ${seconds}s`,
+    };
+  },
+};
+
+export const coverage: ServerRule = {
+  id: 'coverage',
+  judgeServer({needsFullCoverage}, {url}) {
+    if (!url.isCluster || needsFullCoverage !== true) return undefined;
+    return {
+      level: 'note',
+      message: 'A failed master that is not replaced stops the locks of all masters',
+      cure: 'Set `cluster-require-full-coverage no`',
+    };
+  },
+};

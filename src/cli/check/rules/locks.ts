@@ -1,0 +1,106 @@
+// The rules about what has happened to real locks.
+
+import {withCommandLineAdvice} from '../../redis/hints.js';
+import {FOR_LOCKS, type SentinelFacts} from '../facts.js';
+import {ok, type NodeRule} from './rule.js';
+
+export const locks: NodeRule = {
+  id: 'locks',
+  judgeNode({trial}) {
+    // The trial ends early at a second holder, which `exclusion` reports.
+    if (trial === undefined || trial.isExclusive === false) return undefined;
+    if (trial.failure === undefined) {
+      return ok('Acquiring, extending, waiting, releasing and fencing tokens work');
+    }
+    return {
+      level: 'error',
+      message: 'Locks do not work',
+      details: [withCommandLineAdvice(trial.failure)],
+      cure: 'Follow this error and the other findings, and check again',
+    };
+  },
+};
+
+export const exclusion: NodeRule = {
+  id: 'exclusion',
+  judgeNode({trial, sentinels}) {
+    if (trial === undefined) return undefined;
+    const masters = differentMastersOf(sentinels);
+    if (masters.length > 1) {
+      return {
+        level: 'error',
+        message: 'The sentinels name different masters, each of which grants locks',
+        details: masters,
+        cure: 'Unless a failover is under way, make all but one of these servers replicas',
+      };
+    }
+    if (trial.isExclusive === undefined) {
+      return {
+        level: 'unknown',
+        message: 'Not every connection could try a held lock, so one of them may get that lock too',
+        cure: 'Mend the other findings, and check again',
+      };
+    }
+    if (trial.isExclusive) return ok('Other connections are refused a held lock');
+    return {
+      level: 'error',
+      message: 'Two connections have held the same lock, so this URL leads to several servers',
+      cure: 'Let the load balancer or the DNS name lead to one master',
+    };
+  },
+};
+
+/** Sentinels can know one master under several addresses, such as its name and its IP address. */
+function differentMastersOf(sentinels: readonly SentinelFacts[]): readonly string[] {
+  const masters = sentinels.flatMap(({master}) => master ?? []);
+  const ids = new Set(masters.map(({id, address}) => id || address));
+  return ids.size > 1 ? [...new Set(masters.map(({address}) => address))] : [];
+}
+
+export const permissions: NodeRule = {
+  id: 'permissions',
+  judgeNode({trial}) {
+    if (trial === undefined) return undefined;
+    const missing = trial.missingPermissions;
+    if (missing === undefined) {
+      return {
+        level: 'unknown',
+        message: 'The permissions of the user could not be tried, so a rare call may fail',
+        cure: 'Mend the other findings, and check again',
+      };
+    }
+    if (missing.length === 0) return ok('The user may run the commands that a locker needs');
+    return {
+      level: missing.some(({neededFor}) => neededFor === FOR_LOCKS) ? 'error' : 'note',
+      message: 'Redis refuses the user something that a locker needs',
+      details: missing.map(({rule, neededFor}) => `${rule}, for ${neededFor}`),
+      cure: `Give the user ${missing.map(({rule}) => rule).join(' ')}`,
+    };
+  },
+};
+
+export const features: NodeRule = {
+  id: 'features',
+  judgeNode({trial}) {
+    if (trial === undefined || trial.brokenFeatures.length === 0) return undefined;
+    return {
+      level: 'note',
+      message: 'Plain locks work, but some other features do not',
+      details: trial.brokenFeatures,
+      cure: 'If you use these features, follow their errors',
+    };
+  },
+};
+
+export const notifications: NodeRule = {
+  id: 'notifications',
+  judgeNode({trial}) {
+    if (trial?.doNotificationsArrive === undefined) return undefined;
+    if (trial.doNotificationsArrive) return ok('Notifications arrive');
+    return {
+      level: 'note',
+      message: 'Notifications do not arrive, so waiters poll, and holders notice a theft late',
+      cure: 'If your Redis has pub/sub, give the user +publish +subscribe &holdfast:*',
+    };
+  },
+};

@@ -1,0 +1,55 @@
+// The rules about the sentinels of a group.
+
+import {ok, type NodeRule} from './rule.js';
+
+export const announcements: NodeRule = {
+  id: 'announcements',
+  judgeNode({sentinels: all}) {
+    const refusals = new Set(all.flatMap(({refusal}) => refusal ?? []));
+    if (refusals.size === 0) return undefined;
+    return {
+      level: 'warning',
+      message: 'A sentinel refuses lockers its news, so a planned failover can give two holders',
+      details: [...refusals],
+      cure: 'On the sentinels, allow +subscribe &+selected-slave &+promoted-slave &+switch-master +sentinel|sentinels +sentinel|replicas +sentinel|masters',
+    };
+  },
+};
+
+export const priorities: NodeRule = {
+  id: 'priorities',
+  judgeNode({sentinels: all}, {replicas: required}) {
+    const lists = all.flatMap((sentinel) => (sentinel.priorities ? [sentinel.priorities] : []));
+    // If all replicas confirm each lock, it does not matter which one is promoted.
+    if (lists.some((list) => new Set(list).size > 1 && list.length > required)) {
+      return {
+        level: 'warning',
+        message: 'Sentinel prefers some replicas, and may promote one that lacks the newest locks',
+        cure: 'Give all replicas the same `replica-priority`',
+      };
+    }
+    if (!lists.some((list) => list.length > 0 && list.every((each) => each === '0'))) {
+      return undefined;
+    }
+    return {
+      level: 'note',
+      message: 'Sentinel may promote no replica, so locks stop when the master fails',
+      cure: 'Give all replicas the same `replica-priority`, above 0',
+    };
+  },
+};
+
+export const sentinels: NodeRule = {
+  id: 'sentinels',
+  judgeNode({sentinels: all}) {
+    const counts = all.flatMap(({votes}) => votes ?? []);
+    if (counts.length === 0) return undefined;
+    const scarce = counts.find(({needed, up}) => up <= needed);
+    if (scarce === undefined) return ok('A failover works without one of the sentinels');
+    return {
+      level: 'note',
+      message: `A failover needs ${scarce.needed} of the sentinels, and no more than ${scarce.up} of them can vote`,
+      cure: 'Run at least three sentinels on different machines, with a majority as their quorum',
+    };
+  },
+};

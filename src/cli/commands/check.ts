@@ -1,0 +1,55 @@
+import {numberOf, timeOf} from '../arguments.js';
+import {judge} from '../check/judge.js';
+import {reportAsJson, reportAsText} from '../check/report.js';
+import {RULES} from '../check/rules/index.js';
+import type {Level} from '../check/rules/rule.js';
+import {define, type Command} from '../command.js';
+import {EXIT, usageError} from '../exit.js';
+import {firstWordOf} from '../passwords.js';
+import {withNodes} from '../redis/with-nodes.js';
+
+export const check: Command = define({
+  usage: 'check [options]',
+  about: 'Try locks on your Redis, and say what is unsafe in its setup.',
+  options: {
+    replicas: {type: 'string'},
+    ttl: {type: 'string'},
+    strict: {type: 'boolean'},
+    ignore: {type: 'string', multiple: true},
+    json: {type: 'boolean'},
+  },
+  help: `  --replicas <n>         the option replicas of your locker (default: 0)
+  --ttl <time>           the TTL of your locker (default: 10s)
+  --strict               also exit with 1 after a warning, or if something is
+                         unknown
+  --ignore <finding>     let a finding, such as persistence, not count for the
+                         exit code; can be repeated
+  --json                 print the findings as one line of JSON`,
+  async run({values}, context) {
+    const {'key-prefix': keyPrefix = 'lock:', ignore = [], strict, json} = values;
+    const replicas = numberOf('replicas', values.replicas ?? '0', 10);
+    const ttlMs = timeOf('ttl', values.ttl) ?? 10_000;
+    checkIgnored(ignore);
+
+    // The other commands need none of this code, and start sooner without it.
+    const {examine} = await import('../check/gather/examine.js');
+    const setup = await withNodes(values, context, (urls, create) =>
+      examine(create, urls, {keyPrefix, replicas, ttlMs}),
+    );
+    const findings = judge(setup);
+
+    const failing: readonly Level[] = strict ? ['error', 'warning', 'unknown'] : ['error'];
+    const isOk = findings.every(({id, level}) => !failing.includes(level) || ignore.includes(id));
+    context.stdout.write(json ? reportAsJson(findings, isOk) : reportAsText(findings, setup));
+    return isOk ? EXIT.ok : EXIT.unsafe;
+  },
+});
+
+function checkIgnored(ignored: readonly string[]): void {
+  const ids = RULES.map(({id}) => id);
+  const unknown = ignored.find((id) => !ids.includes(id));
+  if (unknown === undefined) return;
+  throw usageError(
+    `Expected --ignore to be one of ${ids.toSorted().join(', ')}, got "${firstWordOf(unknown)}"`,
+  );
+}

@@ -1,0 +1,54 @@
+import {quoted} from '../../common/printable.js';
+import type {ConnectionValues} from '../arguments.js';
+import type {Context} from '../command.js';
+import {createReporter} from '../reporter.js';
+import type {CreateConnection} from './connection.js';
+import {loadClient} from './load-client.js';
+import {warnOfIgnoredParameters} from './node-redis.js';
+import {nodesOf, warningsOfDefaultUrl} from './nodes.js';
+import type {RedisUrl} from './url.js';
+
+/**
+ * The codes of warnings about a name or a setting with which a lock may exclude nobody. Even
+ * `--quiet` must not hide them.
+ */
+const WRONG_SETUP: ReadonlySet<string> = new Set(['HOLDFAST_NAME', 'HOLDFAST_CLIENT']);
+
+/**
+ * Calls `use` with the nodes that the options or the environment name, and with the means to connect
+ * to them. Prints the warnings about their URLs, and the library's warnings until `use` has ended.
+ *
+ * @throws {CliError} if no client is installed, or a URL is invalid.
+ */
+export async function withNodes<T>(
+  values: ConnectionValues & {readonly quiet?: boolean | undefined},
+  context: Context,
+  use: (urls: readonly RedisUrl[], create: CreateConnection) => Promise<T>,
+): Promise<T> {
+  const report = createReporter(context, values.quiet);
+  const urls = nodesOf(values, context.env);
+  for (const warning of new Set(urls.flatMap(({warnings}) => warnings))) report.info(warning);
+  for (const warning of warningsOfDefaultUrl(values, context.env)) report.error(warning);
+
+  const {name: packageName, create} = await loadClient();
+  if (packageName === 'redis') warnOfIgnoredParameters(urls, report);
+  const onWarning = ({message, code = ''}: Error & {readonly code?: string}): void => {
+    if (WRONG_SETUP.has(code)) report.error(message);
+    else report.info(message);
+  };
+  process.on('warning', onWarning);
+  try {
+    return await use(urls, create);
+  } finally {
+    process.off('warning', onWarning);
+  }
+}
+
+/** Names each node together with the whole prefix of the keys, which begins with the client's. */
+export const placeText = (urls: readonly RedisUrl[], lockerPrefix: string): string =>
+  urls
+    .map(
+      ({address, keyPrefix}) =>
+        `${address}, under the key prefix ${quoted(keyPrefix + lockerPrefix)}`,
+    )
+    .join('; ');

@@ -1,0 +1,111 @@
+import {expect} from 'chai';
+
+import {concurrentTests} from '../../support/concurrent-tests.js';
+import {at} from '../../support/nodes.js';
+import {freePort} from '../../support/servers/free-port.js';
+import {startProxy} from '../../support/servers/proxy.js';
+import {PATIENT_CLUSTER, startCluster} from '../../support/servers/start-cluster.js';
+import {startSentinel} from '../../support/servers/start-sentinel.js';
+import {callMain} from '../support/call-main.js';
+import {copiesWithEachClient, PACKAGES} from '../support/each-client.js';
+import {holdfast} from '../support/holdfast.js';
+import {check} from './support/check.js';
+import {SAFE, sentinelUrl, startForwarder, startSafe} from './support/setups.js';
+
+describe('`holdfast check`', () => {
+  const copyWith = copiesWithEachClient();
+
+  it('says the same with each client, on one server, with Sentinel and on a Cluster', async () => {
+    await using server = await startSafe();
+    await using other = await startSafe();
+    using balancer = await startForwarder([server, other]);
+    await using group = await startSentinel('main', 60_000);
+    await using cluster = await startCluster([...SAFE, ...PATIENT_CLUSTER]);
+
+    for (const name of PACKAGES) {
+      const alarmsOf = async (url: string, ...args: string[]) =>
+        (await check(url, args, copyWith(name))).alarms;
+      const ofGroup = await check(
+        sentinelUrl(...group.sentinels),
+        ['--replicas', '1'],
+        copyWith(name),
+      );
+
+      expect(await alarmsOf(server.url), name).to.deep.equal([]);
+      expect(await alarmsOf(balancer.url), name).to.deep.equal(['exclusion']);
+      expect(await alarmsOf(at(cluster.nodes, 0).url, '--cluster'), name).to.deep.equal([]);
+      expect(ofGroup.alarms, name).to.deep.equal(['persistence']);
+      expect(ofGroup.levels, name).to.include({sentinels: 'ok', notifications: 'ok'});
+    }
+  });
+
+  it('works in the bundle, with the prefixes of a client and of a locker', async () => {
+    await using cluster = await startCluster([...SAFE, ...PATIENT_CLUSTER]);
+    const url = `${at(cluster.nodes, 0).url}?keyPrefix=shop:`;
+
+    const one = holdfast([url], ['check', '--cluster', '--strict', '--key-prefix', 'job:']);
+
+    expect(await one.ended, one.stdout + one.stderr).to.equal(0);
+    expect(one.stdout)
+      .to.include('"shop:job:"')
+      .and.match(/^ok +permissions/m);
+  });
+
+  describe('in trouble', () => {
+    const together = concurrentTests();
+
+    together('exits with 69 if the server is silent', async () => {
+      await using server = await startSafe();
+      await server.pause();
+
+      expect(await callMain([server.url], ['check'])).to.include({code: 69, stdout: ''});
+    });
+
+    together('ends with an error if the server falls silent after the handshake', async () => {
+      await using server = await startSafe();
+      let isSilent = false;
+      const request = (data: string) => {
+        isSilent ||= /evalsha/i.test(data);
+        return isSilent ? '' : data;
+      };
+      using silent = await startForwarder([server], {request});
+
+      const {levels} = await check(silent.url);
+
+      expect(levels).to.include({locks: 'error', reach: 'unknown'});
+      expect(Object.values(levels)).to.not.include('ok');
+    });
+
+    together('calls nothing ok while one of three nodes is down', async () => {
+      await using one = await startSafe();
+      await using other = await startSafe();
+      const port = await freePort();
+
+      const result = await check([one.url, other.url, `redis://127.0.0.1:${port}`]);
+
+      expect(result.alarms).to.deep.equal(['reach']);
+      expect(result.textOf('reach')).to.include(`${port}: connect ECONNREFUSED`);
+      expect(Object.values(result.levels)).to.not.include('ok');
+    });
+
+    together('finds too few replicas', async () => {
+      await using server = await startSafe();
+
+      const {levels} = await check(server.url, ['--replicas', '1']);
+
+      expect(levels).to.include({failover: 'error', locks: 'error'});
+    });
+
+    together('finds a round trip that is long for the TTL', async () => {
+      await using server = await startSafe();
+      await using far = await startProxy(server);
+      far.delay(60);
+
+      const [short, long] = [await check(far.url, ['--ttl', '2s']), await check(far.url)];
+
+      expect(short.levels).to.include({distance: 'note'});
+      expect(long.levels).to.not.have.property('distance');
+      expect(long.alarms).to.deep.equal([]);
+    });
+  });
+});

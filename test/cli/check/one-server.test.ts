@@ -1,0 +1,191 @@
+import {RULES} from '#internal/cli/check/rules/index.js';
+import {expect} from 'chai';
+
+import {inCode, rows, section} from '../../support/pages/pages.js';
+import {call} from '../../support/servers/group.js';
+import type {RedisServer} from '../../support/servers/redis-server.js';
+import {haveReplicated} from '../../support/servers/start-replicated.js';
+import {callMain} from '../support/call-main.js';
+import {check} from './support/check.js';
+import {startForwarder, startReplicaOf, startSafe} from './support/setups.js';
+
+const commandOf = (...words: string[]): string =>
+  `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
+
+describe('`holdfast check` on one server', () => {
+  let safe: RedisServer;
+
+  before(async () => {
+    safe = await startSafe('--maxmemory', '100mb');
+  });
+
+  after(() => safe.stop());
+
+  it('finds nothing on a server with the settings of the manual', async () => {
+    const {code, levels, stderr} = await check(safe.url, ['--strict', '--ignore', 'distance']);
+
+    const {distance: _, ...others} = levels;
+    const ids =
+      'exclusion role version permissions locks eviction persistence flush failover notifications';
+    expect(others).to.deep.equal(Object.fromEntries(ids.split(' ').map((id) => [id, 'ok'])));
+    expect({code, stderr}).to.deep.equal({code: 0, stderr: ''});
+  });
+
+  const FAULTS = [
+    ['eviction', 'warning', '--maxmemory 100mb --maxmemory-policy volatile-lru', 'noeviction'],
+    ['eviction', 'ok', '--maxmemory-policy allkeys-lru', 'evicts no keys'],
+    ['persistence', 'warning', '--appendonly no', 'appendonly yes'],
+    ['persistence', 'warning', '--appendfsync everysec', 'appendfsync always'],
+    ['persistence', 'warning', '--no-appendfsync-on-rewrite yes', 'on-rewrite no'],
+    ['persistence', 'unknown', '--rename-command CONFIG hidden', 'appendfsync'],
+    ['locks', 'error', '--maxmemory 1', 'OOM'],
+    ['locks', 'error', '--rename-command PEXPIRE hidden', 'nknown'],
+    ['features', 'note', '--rename-command ZADD hidden', 'Semaphores'],
+    ['notifications', 'note', '--rename-command SUBSCRIBE hidden', 'waiters poll'],
+  ] as const;
+
+  for (const [id, level, settings, words] of FAULTS) {
+    it(`says "${level} ${id}" with ${settings}`, async () => {
+      await using server = await startSafe(...settings.split(' '));
+
+      const result = await check(server.url);
+
+      expect(result.levels[id]).to.equal(level);
+      expect(result.textOf(id)).to.include(words);
+      expect(result.code).to.equal(level === 'error' ? 1 : 0);
+    });
+  }
+
+  it('warns after a flush, which counts for the exit code with --strict, unless it is ignored', async () => {
+    await using server = await startSafe();
+    await call(server, 'FLUSHDB');
+
+    const results = [
+      await check(server.url),
+      await check(server.url, ['--strict']),
+      await check(server.url, ['--strict', '--ignore', 'flush']),
+    ];
+
+    expect(results.map(({levels}) => levels['flush'])).to.deep.equal(Array(3).fill('warning'));
+    expect(results.map(({code}) => code)).to.deep.equal([0, 1, 0]);
+  });
+
+  it('finds two servers behind one address, but not one', async () => {
+    await using other = await startSafe();
+    using two = await startForwarder([safe, other]);
+    using one = await startForwarder([safe]);
+
+    expect((await check(two.url)).levels).to.include({exclusion: 'error'});
+    expect((await check(one.url)).alarms).to.deep.equal([]);
+  });
+
+  it('refuses a version below 6.2', async () => {
+    // The length of the reply must stay.
+    using old = await startForwarder([safe], {
+      reply: (data) => data.replace(/redis_version:\d\.\d/, 'redis_version:6.0'),
+    });
+
+    expect((await check(old.url)).levels).to.include({version: 'error'});
+  });
+
+  it('judges the replicas of a master by the option `replicas`', async () => {
+    await using master = await startSafe();
+    await using replica = await startReplicaOf(master, '--replica-read-only', 'no');
+    await using _ = await startReplicaOf(master);
+    await haveReplicated(master, 2);
+    const connections = async () =>
+      /total_connections_received:(\d+)/.exec(String(await call(replica, 'INFO', 'stats')))?.[1];
+    const before = Number(await connections());
+
+    const levels = [];
+    for (const count of ['0', '1', '2']) {
+      levels.push((await check(master.url, ['--replicas', count, '--ttl', '1m'])).levels);
+    }
+
+    expect(levels.map((each) => each['failover'])).to.deep.equal(['warning', 'ok', 'note']);
+    // The password must not go to a server that the user has never named.
+    expect(Number(await connections())).to.equal(before + 1);
+    expect(levels[1]).to.include({replicas: 'unknown', clocks: 'unknown', locks: 'ok'});
+    expect((await check(replica.url)).levels).to.include({role: 'error'});
+  });
+
+  it('changes nothing, and leaves only keys that expire soon, even with a long TTL', async () => {
+    await using server = await startSafe();
+    await call(server, 'SET', 'lock:holdfast-check', 'mine');
+    await call(server, 'CONFIG', 'RESETSTAT');
+
+    await check(server.url, ['--ttl', '1d']);
+
+    const counts = String(await call(server, 'INFO', 'commandstats'));
+    expect(counts).to.not.match(
+      /_(?:config\|(?:set|rewrite)|flush|keys:|acl|debug|script|client\|kill)/,
+    );
+    expect(await call(server, 'GET', 'lock:holdfast-check')).to.equal('mine');
+    await call(server, 'DEL', 'lock:holdfast-check');
+    const keys = (await call(server, 'KEYS', '*')) as string[];
+    expect(keys).to.have.length.within(1, 20);
+    for (const key of keys) {
+      expect(key).to.match(/^\{?lock:\{?holdfast-check:|^holdfast:process:/);
+      expect(await call(server, 'PTTL', key), key)
+        .to.be.below(120_000)
+        .and.not.equal(-1);
+    }
+  });
+
+  const INFO = /\*1\r\n\$4\r\ninfo\r\n|\*2\r\n\$4\r\ninfo\r\n\$12\r\ncommandstats\r\n/gi;
+
+  const GARBLED = {
+    'a huge text': `return string.rep('role:\\27[2J\\r\\nmaxmemory_policy:' .. string.rep('x', 999), 999)`,
+    'a list': "return {1, {'role:master'}}",
+    'an error with control characters': "return redis.error_reply('ERR \\27[2J')",
+  };
+
+  for (const [what, script] of Object.entries(GARBLED)) {
+    it(`knows nothing of a server that answers INFO with ${what}`, async () => {
+      let infos = 0;
+      // The first two come from the handshakes of the trial, which would end the command.
+      const request = (data: string) =>
+        data.replaceAll(INFO, (info) => ((infos += 1) > 2 ? commandOf('EVAL', script, '0') : info));
+      using garbling = await startForwarder([safe], {request});
+
+      const {alarms, stdout} = await check(garbling.url);
+
+      expect(alarms).to.have.members([
+        'role',
+        'version',
+        'eviction',
+        'persistence',
+        'flush',
+        'failover',
+      ]);
+      expect(stdout).to.have.length.below(5000);
+    });
+  }
+
+  it('prints the worst finding first, each with its cure, and errors of Redis as short texts', async () => {
+    const failing = `return redis.error_reply('NOPERM \\27[2J' .. string.rep('x', 9999))`;
+    const request = (data: string) =>
+      /evalsha/i.test(data) ? commandOf('EVAL', failing, '0') : data;
+    using garbling = await startForwarder([safe], {request});
+
+    const {stdout, code} = await callMain([garbling.url], ['check']);
+
+    expect(stdout).to.match(/^Checked redis:.*\n\nerror +locks +Locks do not work:\n.*\n +Cure: /);
+    expect(stdout).to.include('\\u{1b}[2J').and.not.include('\u001B');
+    expect(stdout).to.have.length.below(3000);
+    expect(code).to.equal(1);
+  });
+
+  it('refuses to ignore a finding that does not exist, before it connects', async () => {
+    const {code, stderr} = await callMain(['/nowhere.sock'], ['check', '--ignore', 'evict']);
+
+    expect(stderr).to.include('eviction').and.include('got "evict"');
+    expect(code).to.equal(64);
+  });
+
+  it('has each of its findings in the manual', () => {
+    const table = rows(section('docs/reference/cli.md', '### Findings'));
+
+    expect(table.flatMap(([ids = '']) => inCode(ids))).to.have.members(RULES.map(({id}) => id));
+  });
+});

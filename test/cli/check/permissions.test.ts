@@ -1,0 +1,65 @@
+// The user of the manual loses each of its permissions in turn.
+import {expect} from 'chai';
+
+import {read} from '../../support/pages/pages.js';
+import {call} from '../../support/servers/group.js';
+import type {RedisServer} from '../../support/servers/redis-server.js';
+import {sweep} from '../../support/sweeps.js';
+import {check} from './support/check.js';
+import {startSafe} from './support/setups.js';
+
+const [, acl = ''] =
+  /^```acl\nACL SETUSER locks (.+)\n```$/m.exec(read('docs/setups/README.md')) ?? [];
+const RULES = acl.split(' ');
+
+/** The manual says that `check` does not notice these. */
+const UNNOTICED = new Set(['+@connection', '+unsubscribe']);
+
+/** Without these, plain locks still work. */
+const OPTIONAL = /^\+(?:z|hmget|hsetnx|hincrby|publish|subscribe|scan|info)|^[~&]holdfast:/;
+
+describe('`holdfast check` with the user of the manual', () => {
+  let server: RedisServer;
+  let count = 0;
+
+  before(async () => {
+    server = await startSafe();
+    // The scripts are cached from now on, so that locks need no EVAL.
+    await check(server.url);
+  });
+
+  after(() => server.stop());
+
+  async function checkWith(rules: readonly string[]) {
+    count += 1;
+    await call(server, 'ACL', 'SETUSER', `user${count}`, ...rules);
+    return check(`redis://user${count}:secret@${server.host}:${server.port}`);
+  }
+
+  it('misses no permission, and lacks only what CONFIG would tell', async () => {
+    const {levels, alarms, stdout, stderr} = await checkWith(RULES);
+
+    expect(levels).to.include({permissions: 'ok', locks: 'ok', notifications: 'ok'});
+    expect(alarms).to.deep.equal(['persistence']);
+    expect(stdout + stderr).to.not.include('secret');
+  });
+
+  const permissions = RULES.filter((rule) => /^[+~&]/.test(rule) && !UNNOTICED.has(rule));
+  const SAMPLE = new Set(['+eval', '+hgetall', '+zrangebyscore', '~holdfast:process:*']);
+
+  for (const lacking of sweep(permissions, (rule) => SAMPLE.has(rule))) {
+    it(`notices that ${lacking} is missing, and leaves no key for ever`, async () => {
+      const {findings, code} = await checkWith(RULES.filter((rule) => rule !== lacking));
+
+      const said = findings.filter(({level}) => ['error', 'note'].includes(level));
+      // Without its keys, a locker can only tell that it lacks "access to the keys".
+      const words = /^~\{?lock/.test(lacking) ? 'keys of the locks' : lacking;
+      expect(JSON.stringify(said)).to.include(words);
+      expect(code).to.equal(OPTIONAL.test(lacking) ? 0 : 1);
+      const keyspace = /keys=(\d+),expires=(\d+)/.exec(
+        String(await call(server, 'INFO', 'keyspace')),
+      );
+      expect(keyspace?.[1]).to.equal(keyspace?.[2]);
+    });
+  }
+});

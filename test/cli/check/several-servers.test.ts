@@ -1,0 +1,201 @@
+import {expect} from 'chai';
+
+import {at} from '../../support/nodes.js';
+import {freePort} from '../../support/servers/free-port.js';
+import {call} from '../../support/servers/group.js';
+import type {RedisServer} from '../../support/servers/redis-server.js';
+import {
+  PATIENT_CLUSTER,
+  startCluster,
+  type RedisCluster,
+} from '../../support/servers/start-cluster.js';
+import {startRedis} from '../../support/servers/start-redis.js';
+import {haveReplicated} from '../../support/servers/start-replicated.js';
+import {check} from './support/check.js';
+import {
+  SAFE,
+  sentinelUrl,
+  startForwarder,
+  startReplicaOf,
+  startSafe,
+  startSentinelOf,
+} from './support/setups.js';
+
+describe('`holdfast check` on independent nodes', () => {
+  let servers: readonly RedisServer[];
+  const urls = (): string[] => servers.map(({url}) => url);
+
+  before(async () => {
+    servers = await Promise.all([startSafe(), startSafe(), startSafe()]);
+  });
+
+  after(() => Promise.all(servers.map((server) => server.stop())));
+
+  it('finds nothing on three safe servers', async () => {
+    const {alarms, levels} = await check(urls());
+
+    expect(alarms).to.deep.equal([]);
+    expect(levels).to.include({independence: 'ok'}).and.not.have.property('quorum');
+  });
+
+  it('finds two databases of one server, and an even number of nodes', async () => {
+    const {levels, code} = await check([...urls(), `${at(servers, 0).url}/1`]);
+
+    expect(levels).to.include({independence: 'error', quorum: 'note'});
+    expect(code).to.equal(1);
+  });
+
+  it('finds one broken node, which the quorum would hide', async () => {
+    await using broken = await startSafe('--rename-command', 'EVALSHA', 'hidden');
+
+    const {findings} = await check([...urls().slice(1), broken.url]);
+
+    expect(findings.find(({id}) => id === 'locks')).to.deep.include({
+      level: 'error',
+      servers: [broken.url],
+    });
+  });
+});
+
+async function startGroup(port?: number, ...ofSecondReplica: string[]) {
+  const master = await startSafe();
+  const replicas = await Promise.all([
+    startReplicaOf(master),
+    startRedis({
+      args: [...SAFE, '--replicaof', master.host, `${master.port}`, ...ofSecondReplica],
+      ...(port && {port}),
+    }),
+  ]);
+  await haveReplicated(master, 2);
+  const sentinel = await startSentinelOf(master, {replicas: 2});
+  const all = [master, ...replicas, sentinel];
+  return {
+    url: sentinelUrl(sentinel),
+    [Symbol.asyncDispose]: async () => void (await Promise.all(all.map((each) => each.stop()))),
+  };
+}
+
+describe('`holdfast check` with Sentinel', () => {
+  const SETTINGS = ['--replicas', '1', '--ttl', '20s'];
+
+  it('finds a short TTL and a single sentinel, but nothing unsafe, in a safe group', async () => {
+    await using group = await startGroup();
+
+    const {alarms, levels} = await check(group.url, SETTINGS);
+
+    expect(alarms).to.deep.equal([]);
+    expect(levels)
+      .to.include({clocks: 'ok', failover: 'ok', sentinels: 'note'})
+      .and.not.have.property('ttl');
+    expect((await check(group.url)).levels).to.include({ttl: 'note', failover: 'warning'});
+  });
+
+  it('finds the priority, the eviction and the clock of one replica', async () => {
+    const port = await freePort();
+    // The sentinel names this address, behind which the replica's clock is 30 years ahead.
+    using front = await startForwarder([{host: '127.0.0.1', port}], {
+      reply: (data) => data.replace('server_time_usec:1', 'server_time_usec:2'),
+    });
+    const unsafe = '--replica-priority 10 --maxmemory 100mb --maxmemory-policy allkeys-lru';
+    await using group = await startGroup(
+      port,
+      '--replica-announce-port',
+      `${front.port}`,
+      ...unsafe.split(' '),
+    );
+
+    const result = await check(group.url, SETTINGS);
+
+    expect(result.alarms).to.have.members(['priorities', 'eviction', 'clocks']);
+    expect(result.levels).to.include({priorities: 'warning', clocks: 'warning'});
+    expect(result.textOf('eviction')).to.include(`:${front.port}`);
+    // If both replicas confirm each lock, either may be promoted.
+    expect(
+      (await check(group.url, ['--replicas', '2', '--ttl', '1m'])).levels,
+    ).to.not.have.property('priorities');
+  });
+
+  it('finds sentinels that name different masters', async () => {
+    await using one = await startSafe();
+    await using other = await startSafe();
+    await using ofOne = await startSentinelOf(one);
+    await using ofOther = await startSentinelOf(other);
+
+    const {levels} = await check(sentinelUrl(ofOne, ofOther));
+
+    expect(levels).to.include({exclusion: 'error'});
+  });
+
+  it('finds a sentinel that refuses the subscription', async () => {
+    await using master = await startSafe();
+    const config = 'user default on nopass resetchannels &__sentinel__:hello +@all';
+    await using sentinel = await startSentinelOf(master, {config});
+
+    expect((await check(sentinelUrl(sentinel))).levels).to.include({announcements: 'warning'});
+  });
+});
+
+describe('`holdfast check` on a Cluster', () => {
+  let cluster: RedisCluster;
+  const checkCluster = () => check(at(cluster.nodes, 0).url, ['--cluster', '--ttl', '40s']);
+
+  /** Changes a setting of the last master, which the URL does not name, for one check. */
+  async function checkWith(...changes: (readonly [name: string, value: string, usual: string])[]) {
+    const master = at(cluster.nodes, 2);
+    for (const [name, value] of changes) await call(master, 'CONFIG', 'SET', name, value);
+    try {
+      return await checkCluster();
+    } finally {
+      for (const [name, , usual] of changes) await call(master, 'CONFIG', 'SET', name, usual);
+    }
+  }
+
+  before(async () => {
+    cluster = await startCluster([
+      ...SAFE,
+      ...PATIENT_CLUSTER,
+      '--cluster-require-full-coverage',
+      'no',
+    ]);
+  });
+
+  after(() => cluster.stop());
+
+  it('finds only that safe masters have no replicas', async () => {
+    const {alarms, levels} = await checkCluster();
+
+    expect(alarms).to.deep.equal([]);
+    expect(levels)
+      .to.include({locks: 'ok', failover: 'note'})
+      .and.not.have.any.keys('coverage', 'ttl');
+  });
+
+  it('finds the one master that evicts keys and needs full coverage', async () => {
+    const {findings, levels} = await checkWith(
+      ['maxmemory', '100mb', '0'],
+      ['maxmemory-policy', 'allkeys-lru', 'noeviction'],
+      ['cluster-require-full-coverage', 'yes', 'no'],
+    );
+
+    const {host, port} = at(cluster.nodes, 2);
+    expect(findings[0]).to.deep.include({id: 'eviction', servers: [`${host}:${port}`]});
+    expect(levels).to.include({coverage: 'note'});
+  });
+
+  it('finds the one master whose user lacks a permission', async () => {
+    const master = at(cluster.nodes, 2);
+    await call(master, 'ACL', 'SETUSER', 'default', '-incrby');
+
+    const {levels} = await checkCluster();
+    await call(master, 'ACL', 'SETUSER', 'default', '+incrby');
+
+    expect(levels).to.include({locks: 'error', permissions: 'error'});
+  });
+
+  it('finds a server of the Cluster behind a plain URL', async () => {
+    const result = await check(at(cluster.nodes, 0).url);
+
+    expect(result.levels).to.include({role: 'error'});
+    expect(result.textOf('role')).to.include('--cluster');
+  });
+});
