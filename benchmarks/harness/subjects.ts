@@ -98,7 +98,7 @@ const POLL_MS = 10;
 /** holdfast renews a lock after a third of its TTL. Peers with such a setting do the same. */
 const renewAfterMs = (ttlMs: number): number => Math.floor(ttlMs / 3);
 
-// The path is relative to `.cache/benchmarks`, from where this file runs.
+// The path is relative to `.cache/benchmarks/harness`, from where this file runs.
 const packages = createRequire(new URL('../../../benchmarks/peers/package.json', import.meta.url));
 
 export const COMPARE_AND_DELETE = `
