@@ -28,6 +28,7 @@ export interface NodeFacts {
   /** The servers behind the URL, and the masters and replicas that sentinels or a Cluster name. */
   readonly servers: readonly ServerFacts[];
   readonly sentinels: readonly SentinelFacts[];
+  readonly cluster?: ClusterFacts | undefined;
   /** The servers and sentinels that could not be examined, each as its address and the reason. */
   readonly unreached: readonly string[];
   /** Whether the node has refused the usual handshake, as twemproxy does. */
@@ -63,6 +64,7 @@ export interface ServerFacts {
   readonly id?: string | undefined;
   readonly version?: string | undefined;
   readonly role?: 'master' | 'replica' | undefined;
+  readonly isSentinel?: boolean | undefined;
   readonly isInCluster?: boolean | undefined;
   /** A master and its replicas have the same value. */
   readonly replicationId?: string | undefined;
@@ -81,6 +83,12 @@ export interface ServerFacts {
   readonly roundTripMs?: number | undefined;
   /** By how much the server's clock is ahead of ours, give or take half of `roundTripMs`. */
   readonly aheadMs?: number | undefined;
+}
+
+export interface ClusterFacts {
+  /** Whether the addresses of the URL have led to Clusters that have no server in common. */
+  readonly isSplit: boolean;
+  readonly slotsWithoutMaster: number;
 }
 
 export interface SentinelFacts {

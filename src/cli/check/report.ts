@@ -14,7 +14,7 @@ const LEVEL_WIDTH = 9;
 const ID_WIDTH = 15;
 
 const NOT_CHECKED =
-  'Not checked: the options of your clients, and that all processes use this Redis, database and prefix.';
+  'Not checked: the options of your clients, a real failover, and that all processes use this Redis, database and prefix.';
 
 export function reportAsJson(findings: readonly Finding[], isOk: boolean): string {
   const entries = findings.map((finding) => ({

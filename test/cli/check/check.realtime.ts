@@ -3,14 +3,16 @@ import {expect} from 'chai';
 import {concurrentTests} from '../../support/concurrent-tests.js';
 import {at} from '../../support/nodes.js';
 import {freePort} from '../../support/servers/free-port.js';
+import {call} from '../../support/servers/group.js';
 import {startProxy} from '../../support/servers/proxy.js';
 import {PATIENT_CLUSTER, startCluster} from '../../support/servers/start-cluster.js';
 import {startSentinel} from '../../support/servers/start-sentinel.js';
+import {until} from '../../support/until.js';
 import {callMain} from '../support/call-main.js';
 import {copiesWithEachClient, PACKAGES} from '../support/each-client.js';
 import {holdfast} from '../support/holdfast.js';
 import {check} from './support/check.js';
-import {SAFE, sentinelUrl, startForwarder, startSafe} from './support/setups.js';
+import {SAFE, sentinelUrl, startForwarder, startSafe, startSentinelOf} from './support/setups.js';
 
 describe('`holdfast check`', () => {
   const copyWith = copiesWithEachClient();
@@ -86,6 +88,45 @@ describe('`holdfast check`', () => {
       expect(result.alarms).to.deep.equal(['reach']);
       expect(result.textOf('reach')).to.include(`${port}: connect ECONNREFUSED`);
       expect(Object.values(result.levels)).to.not.include('ok');
+    });
+
+    together(
+      'finds two Clusters behind one address, and a TTL that is short for them',
+      async () => {
+        await using one = await startCluster(PATIENT_CLUSTER, 1);
+        await using other = await startCluster(PATIENT_CLUSTER, 1);
+        using balancer = await startForwarder([...one.nodes, ...other.nodes]);
+
+        const result = await check(balancer.url, ['--cluster']);
+
+        expect(result.textOf('exclusion')).to.include('several Clusters');
+        expect(result.textOf('ttl')).to.include('40 s');
+      },
+    );
+
+    together('finds a failed server of a Cluster, and slots without a master', async () => {
+      await using cluster = await startCluster(['--cluster-require-full-coverage', 'no'], 1);
+      await using spare = await startSafe('--cluster-enabled', 'yes');
+      const master = at(cluster.nodes, 0);
+      const listed = async () => String(await call(master, 'CLUSTER', 'NODES'));
+      const id = String(await call(spare, 'CLUSTER', 'MYID'));
+      await call(master, 'CLUSTER', 'MEET', spare.host, `${spare.port}`);
+      await until(async () => (await listed()).includes(id));
+      await spare.kill();
+      await call(master, 'CLUSTER', 'DELSLOTS', '1', '2');
+      await until(async () => (await listed()).includes(',fail'));
+
+      const result = await check(master.url, ['--cluster']);
+
+      expect(result.textOf('reach')).to.include(`:${spare.port}`);
+      expect(result.textOf('slots')).to.include('2 hash slots');
+    });
+
+    together('finds a sentinel behind a plain URL', async () => {
+      await using master = await startSafe();
+      await using sentinel = await startSentinelOf(master);
+
+      expect((await check(sentinel.url)).textOf('role')).to.include('redis+sentinel://');
     });
 
     together('finds too few replicas', async () => {

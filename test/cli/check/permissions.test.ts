@@ -49,12 +49,13 @@ describe('`holdfast check` with the user of the manual', () => {
 
   for (const lacking of sweep(permissions, (rule) => SAMPLE.has(rule))) {
     it(`notices that ${lacking} is missing, and leaves no key for ever`, async () => {
-      const {findings, code} = await checkWith(RULES.filter((rule) => rule !== lacking));
+      const {findings, levels, code} = await checkWith(RULES.filter((rule) => rule !== lacking));
 
       const said = findings.filter(({level}) => ['error', 'note'].includes(level));
       // Without its keys, a locker can only tell that it lacks "access to the keys".
-      const words = /^~\{?lock/.test(lacking) ? 'keys of the locks' : lacking;
+      const words = lacking === '~lock:*' ? 'keys of the locks' : lacking;
       expect(JSON.stringify(said)).to.include(words);
+      expect(levels).not.to.include({permissions: 'ok'});
       expect(code).to.equal(OPTIONAL.test(lacking) ? 0 : 1);
       const keyspace = /keys=(\d+),expires=(\d+)/.exec(
         String(await call(server, 'INFO', 'keyspace')),

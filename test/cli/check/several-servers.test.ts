@@ -45,6 +45,24 @@ describe('`holdfast check` on independent nodes', () => {
     expect(code).to.equal(1);
   });
 
+  it('finds a node that replicates another node', async () => {
+    await using master = await startSafe();
+    await using replica = await startReplicaOf(master);
+    await haveReplicated(master, 1);
+
+    const {levels} = await check([at(servers, 0).url, master.url, replica.url]);
+
+    expect(levels).to.include({independence: 'error'});
+  });
+
+  it('finds a node that refuses the password', async () => {
+    const wrong = at(servers, 0).url.replace('//', '//nobody:wrong@');
+
+    const {levels} = await check([wrong, ...urls().slice(1)]);
+
+    expect(levels).to.include({locks: 'error'});
+  });
+
   it('finds one broken node, which the quorum would hide', async () => {
     await using broken = await startSafe('--rename-command', 'EVALSHA', 'hidden');
 
@@ -110,9 +128,21 @@ describe('`holdfast check` with Sentinel', () => {
     expect(result.levels).to.include({priorities: 'warning', clocks: 'warning'});
     expect(result.textOf('eviction')).to.include(`:${front.port}`);
     // If both replicas confirm each lock, either may be promoted.
-    expect(
-      (await check(group.url, ['--replicas', '2', '--ttl', '1m'])).levels,
-    ).to.not.have.property('priorities');
+    const ofAll = await check(group.url, ['--replicas', '2', '--ttl', '20s']);
+    expect(ofAll.levels).to.not.have.property('priorities');
+    expect(ofAll.textOf('ttl')).to.include('30 s');
+  });
+
+  it('calls nothing ok while a replica is down', async () => {
+    await using master = await startSafe();
+    const port = await freePort();
+    const config = `sentinel known-replica main 127.0.0.1 ${port}`;
+    await using sentinel = await startSentinelOf(master, {config});
+
+    const result = await check(sentinelUrl(sentinel));
+
+    expect(result.textOf('reach')).to.include(`127.0.0.1:${port}`);
+    expect(Object.values(result.levels)).to.not.include('ok');
   });
 
   it('finds sentinels that name different masters', async () => {
@@ -167,7 +197,7 @@ describe('`holdfast check` on a Cluster', () => {
     expect(alarms).to.deep.equal([]);
     expect(levels)
       .to.include({locks: 'ok', failover: 'note'})
-      .and.not.have.any.keys('coverage', 'ttl');
+      .and.not.have.any.keys('coverage', 'slots', 'ttl');
   });
 
   it('finds the one master that evicts keys and needs full coverage', async () => {

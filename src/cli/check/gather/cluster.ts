@@ -4,7 +4,8 @@ import slotOf from 'cluster-key-slot';
 
 import type {Connection} from '../../redis/connection.js';
 import {textOf, type Endpoint, type RedisUrl} from '../../redis/url.js';
-import {ask} from './visits.js';
+import type {ClusterFacts} from '../facts.js';
+import {ask, type Visits} from './visits.js';
 
 /** Some hash slots, with their master and its replicas. */
 export interface SlotRange {
@@ -17,8 +18,59 @@ export interface SlotRange {
 /** So many names reach even a master with a single slot, in all but 1 of 400 checks. */
 const MAX_TRIED_NAMES = 100_000;
 
+const SLOTS = 16_384;
+
+/** What one server says about its Cluster. */
+interface View {
+  readonly ranges: readonly SlotRange[];
+  /** The ids of all servers; empty if the server has refused to list them. */
+  readonly ids: ReadonlySet<string>;
+  /** The addresses of the failed servers. `CLUSTER SLOTS` leaves failed replicas out. */
+  readonly failed: readonly string[];
+}
+
+interface Cluster {
+  /** Undefined if no server has told its slots. */
+  readonly facts: ClusterFacts | undefined;
+  readonly ranges: readonly SlotRange[];
+}
+
+/** Asks at each address of the URL, because a client believes whichever server it reaches first. */
+export async function readCluster(visits: Visits, url: RedisUrl): Promise<Cluster> {
+  const all = await visits.toEntrances({...url, isCluster: false}, readView);
+  // A server that was removed from its Cluster knows no slots, and grants no locks.
+  const views = all.filter(({ranges}) => ranges.length > 0);
+  for (const address of views.flatMap(({failed}) => failed)) {
+    visits.leaveOut(address, 'the Cluster lists this server as failed');
+  }
+
+  const ranges = views.flatMap((view) => view.ranges);
+  const [first, ...others] = views.map(({ids}) => ids).filter(({size}) => size > 0);
+  const isSplit = others.some((ids) => [...ids].every((id) => first?.has(id) === false));
+  const slotsWithoutMaster = mastersBySlot(ranges).filter((each) => each === undefined).length;
+  return {facts: all.length > 0 ? {isSplit, slotsWithoutMaster} : undefined, ranges};
+}
+
+async function readView(connection: Connection, url: RedisUrl): Promise<View> {
+  const ranges = await readSlots(connection, url);
+  // Each line begins like `07c3… 10.0.0.1:6379@16379 slave,fail`. Without other masters that agree,
+  // the flag stays `fail?`.
+  const list = String(await ask(connection, 'CLUSTER', 'NODES').catch(() => ''));
+  const lines = list.matchAll(/^(\w+) ([^\s@]+)(?:@\S*)? (\S+)/gm);
+  const servers = Array.from(lines, ([, id = '', address = '', flags = '']) => ({
+    id,
+    address,
+    flags,
+  }));
+  return {
+    ranges,
+    ids: new Set(servers.map(({id}) => id)),
+    failed: servers.filter(({flags}) => /\bfail\b/.test(flags)).map(({address}) => address),
+  };
+}
+
 /** Rejects if the reply has another form. */
-export async function readSlots(connection: Connection, {hosts}: RedisUrl): Promise<SlotRange[]> {
+async function readSlots(connection: Connection, {hosts}: RedisUrl): Promise<SlotRange[]> {
   const endpointOf = (server: unknown): Endpoint => {
     const [host, port] = listOf(server);
     // A server without a host is on the host that has replied.
@@ -41,6 +93,12 @@ function listOf(reply: unknown): readonly unknown[] {
   throw new Error('the reply to CLUSTER SLOTS has an unknown form');
 }
 
+function mastersBySlot(ranges: readonly SlotRange[]): readonly (string | undefined)[] {
+  const masters = Array.from<string | undefined>({length: SLOTS});
+  for (const {first, last, master} of ranges) masters.fill(textOf(master), first, last + 1);
+  return masters;
+}
+
 /**
  * Returns a name for each master that can get a lock with this prefix. If the prefix has a hash tag,
  * there is only one such master. Each name begins with `stem`.
@@ -50,9 +108,7 @@ export function namesOnMasters(
   keyPrefix: string,
   stem: string,
 ): readonly string[] {
-  const masterOfSlot = Array.from<string | undefined>({length: 16_384});
-  for (const {first, last, master} of ranges) masterOfSlot.fill(textOf(master), first, last + 1);
-
+  const masterOfSlot = mastersBySlot(ranges);
   const masterCount = new Set(masterOfSlot).size;
   const names = new Map<string | undefined, string>();
   for (let index = 0; index < MAX_TRIED_NAMES && names.size < masterCount; index += 1) {

@@ -13,8 +13,16 @@ import {CliError} from '../../exit.js';
 import {connect} from '../../redis/connect.js';
 import {isOneServer, type Connection, type CreateConnection} from '../../redis/connection.js';
 import type {RedisUrl} from '../../redis/url.js';
-import type {NodeFacts, SentinelFacts, ServerFacts, Settings, Setup, TrialFacts} from '../facts.js';
-import {namesOnMasters, readSlots} from './cluster.js';
+import type {
+  ClusterFacts,
+  NodeFacts,
+  SentinelFacts,
+  ServerFacts,
+  Settings,
+  Setup,
+  TrialFacts,
+} from '../facts.js';
+import {namesOnMasters, readCluster} from './cluster.js';
 import {doNotificationsArrive} from './notifications.js';
 import {findMissingPermissions} from './permissions.js';
 import {readSentinels} from './sentinels.js';
@@ -24,6 +32,8 @@ import {reasonOf, Visits} from './visits.js';
 
 /** How long one call of the trial may take. */
 const TIMEOUT_MS = 5000;
+
+const newName = (): string => `holdfast-check:${crypto.randomUUID()}`;
 
 /** @throws {CliError} if no majority of the nodes can be reached. */
 export async function examine(
@@ -51,9 +61,10 @@ class Examination {
   readonly #url: RedisUrl;
   readonly #settings: Settings;
   readonly #visits: Visits;
-  readonly #name = `holdfast-check:${crypto.randomUUID()}`;
+  readonly #name = newName();
   readonly #servers: ServerFacts[] = [];
   #sentinels: readonly SentinelFacts[] = [];
+  #cluster: ClusterFacts | undefined;
   /** On a Cluster, a name on each master. */
   #otherNames: readonly string[] = [];
   #isProxy = false;
@@ -78,6 +89,7 @@ class Examination {
       // Without any server, the rules would say nothing in place of "unknown".
       servers: this.#servers.length > 0 ? this.#servers : [{address: this.#url.address}],
       sentinels: this.#sentinels,
+      cluster: this.#cluster,
       unreached: this.#visits.unreached,
       isProxy: this.#isProxy,
     };
@@ -92,7 +104,8 @@ class Examination {
       this.#sentinels = sentinels;
       this.#servers.push(...(await visits.toMembers(url, members, readServer)));
     } else if (url.isCluster) {
-      const ranges = (await visits.toMembers(url, url.hosts, readSlots)).flat();
+      const {facts, ranges} = await readCluster(visits, url);
+      this.#cluster = facts;
       const members = ranges.flatMap(({master, replicas}) => [master].concat(replicas));
       this.#otherNames = namesOnMasters(
         ranges,
@@ -109,7 +122,7 @@ class Examination {
     const {adapters, takenOverPrefix} = adaptForLocker([one.client]);
     const [client] = adapters;
     assert(client !== undefined);
-    const keyOf = (each: string): string => takenOverPrefix + this.#settings.keyPrefix + each;
+    const keyPrefix = takenOverPrefix + this.#settings.keyPrefix;
 
     const outcome = await this.#withLocker(one, (holder) =>
       this.#withLocker(other, (rival) => {
@@ -121,9 +134,9 @@ class Examination {
     // The locks are released, so their keys are free for these tries.
     return {
       ...outcome,
-      missingPermissions: await findMissingPermissions(client, [name, ...otherNames].map(keyOf)),
+      missingPermissions: await findMissingPermissions(client, keyPrefix, [name, ...otherNames]),
       doNotificationsArrive: doLocksWork
-        ? await doNotificationsArrive(client, keyOf(name))
+        ? await doNotificationsArrive(client, keyPrefix + name)
         : undefined,
     };
   }
@@ -134,18 +147,22 @@ class Examination {
     if (!isOneServer(this.#url)) return [await tryHeldLock(rival, this.#name)];
 
     const intrusions = await this.#visits.toEntrances(this.#url, async (connection, entrance) => {
-      this.#servers.push(await this.#readEntrance(connection, entrance));
+      this.#servers.push(...(await this.#readEntrance(connection, entrance)));
       return this.#withLocker(connection, (locker) => tryHeldLock(locker, this.#name), 0);
     });
     // An address that could not be reached may lead to another server.
     return this.#visits.unreached.length > 0 ? [...intrusions, undefined] : intrusions;
   }
 
-  #readEntrance(connection: Connection, entrance: RedisUrl): Promise<ServerFacts> {
-    if (!this.#isProxy) return readServer(connection, entrance);
-    // Random keys lead to different servers behind the proxy.
-    const key = `${this.#settings.keyPrefix}holdfast-check:${crypto.randomUUID()}`;
-    return readBehindProxy(connection, entrance, key);
+  async #readEntrance(connection: Connection, entrance: RedisUrl): Promise<readonly ServerFacts[]> {
+    if (!this.#isProxy) return [await readServer(connection, entrance)];
+    const newKey = (): string => this.#settings.keyPrefix + newName();
+    const servers = await readBehindProxy(connection, entrance, newKey);
+    const known = servers.filter(({version}) => version !== undefined);
+    // If no server tells anything, the user probably lacks +info.
+    if (known.length === 0 || known.length === servers.length) return servers;
+    this.#visits.leaveOut(`behind ${entrance.address}`, 'a server does not reply');
+    return known;
   }
 
   async #withConnection<T>(use: (connection: Connection) => Promise<T>): Promise<T> {

@@ -3,6 +3,7 @@
 
 import {messageOf} from '../../../common/message-of.js';
 import {within} from '../../../common/within.js';
+import {valueKey} from '../../../protocol/keys.js';
 import {tryCommands} from '../../../redis/check-scripts.generated.js';
 import type {RedisClient} from '../../../redis/clients/client.js';
 import {runScript} from '../../../redis/clients/run-script.js';
@@ -38,25 +39,36 @@ async function deniedCommands(client: RedisClient, key: string): Promise<readonl
 }
 
 const permissionFor = (command: string): Permission => ({
-  rule: `+${command.toLowerCase()}`,
+  // PUBLISH also fails for a user who lacks only the channel.
+  rule: command === 'PUBLISH' ? '+publish &holdfast:*' : `+${command.toLowerCase()}`,
   neededFor: OPTIONAL_COMMANDS.find(([commands]) => commands.test(command))?.[1] ?? FOR_LOCKS,
 });
 
 /**
- * Resolves to the missing permissions on the servers of these keys, or to undefined if they cannot
+ * Resolves to the missing permissions on the masters of these names, or to undefined if they cannot
  * be tried.
  *
- * @param keys are not in use, and begin with the prefix of the locks.
+ * @param names are names of locks that are not in use.
  */
 export async function findMissingPermissions(
   client: RedisClient,
-  keys: readonly string[],
+  keyPrefix: string,
+  names: readonly [string, ...string[]],
 ): Promise<readonly Permission[] | undefined> {
   try {
-    const denied = await Promise.all(keys.map((key) => deniedCommands(client, key)));
+    const denied = await Promise.all(names.map((name) => deniedCommands(client, keyPrefix + name)));
     return [
       ...Array.from(new Set(denied.flat()), permissionFor),
-      ...(await tryKeyOfProcess(client)),
+      ...(await tryKey(client, {
+        key: valueKey(keyPrefix + names[0]),
+        stem: `{${keyPrefix}`,
+        neededFor: FOR_LOCKS,
+      })),
+      ...(await tryKey(client, {
+        key: `holdfast:process:check-${crypto.randomUUID()}`,
+        stem: 'holdfast:process:',
+        neededFor: 'the host and the process ID of a holder',
+      })),
     ];
   } catch (error) {
     const [, command] = /no permissions to run the '(eval|evalsha)'/.exec(messageOf(error)) ?? [];
@@ -64,13 +76,16 @@ export async function findMissingPermissions(
   }
 }
 
-async function tryKeyOfProcess(client: RedisClient): Promise<readonly Permission[]> {
+/** Resolves to the permission for the keys that begin with `stem`, if the user lacks it. */
+async function tryKey(
+  client: RedisClient,
+  {key, stem, neededFor}: Readonly<Record<'key' | 'stem' | 'neededFor', string>>,
+): Promise<readonly Permission[]> {
   try {
-    await deniedCommands(client, `holdfast:process:check-${crypto.randomUUID()}`);
+    await deniedCommands(client, key);
     return [];
   } catch (error) {
     if (!DENIED.test(messageOf(error))) throw error;
-    const rule = `~${client.keyPrefix ?? ''}holdfast:process:*`;
-    return [{rule, neededFor: 'the host and the process ID of a holder'}];
+    return [{rule: `~${client.keyPrefix ?? ''}${stem}*`, neededFor}];
   }
 }

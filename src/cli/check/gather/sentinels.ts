@@ -10,7 +10,7 @@ import {
   type ServerInfo,
 } from '../../../redis/clients/sentinel/replies.js';
 import type {Connection} from '../../redis/connection.js';
-import type {Endpoint, RedisUrl} from '../../redis/url.js';
+import {textOf, type Endpoint, type RedisUrl} from '../../redis/url.js';
 import type {SentinelFacts} from '../facts.js';
 import {ask, REPLY_WITHIN_MS, type Visits} from './visits.js';
 
@@ -41,6 +41,9 @@ export async function readSentinels(visits: Visits, url: RedisUrl, name: string)
   const others = ofListed.flatMap((answers) => thatAreUp(answers.others));
   const all = [...ofListed, ...(await visits.toMembers(plain, others.map(endpointOf), visitor))];
   const members = all.flatMap(({master, replicas}) => [master ?? [], thatAreUp(replicas)].flat());
+  for (const address of addressesThatAreDown(all)) {
+    visits.leaveOut(address, 'the sentinels list this server as down');
+  }
   return {sentinels: all.map((answers) => factsOf(answers)), members: members.map(endpointOf)};
 }
 
@@ -77,8 +80,17 @@ function votesOf(master: ServerInfo, others: readonly ServerInfo[]): SentinelFac
   return Number.isInteger(needed) ? {needed, up: thatAreUp(others).length + 1} : undefined;
 }
 
+/** Returns the replicas and the sentinels that no sentinel takes to be up. */
+function addressesThatAreDown(all: readonly Answers[]): readonly string[] {
+  const listed = all.flatMap(({replicas = [], others = []}) => replicas.concat(others));
+  const up = new Set(thatAreUp(listed).map(addressOf));
+  return listed.map(addressOf).filter((address) => !up.has(address));
+}
+
 /** A sentinel never forgets a server, so it can list many that are gone for good. */
 const thatAreUp = (servers: readonly ServerInfo[] = []): readonly ServerInfo[] =>
   servers.filter((server) => stateOf(server) === 'up');
 
 const endpointOf = ({ip = '', port}: ServerInfo): Endpoint => ({host: ip, port: Number(port)});
+
+const addressOf = (server: ServerInfo): string => textOf(endpointOf(server));

@@ -43,15 +43,21 @@ export async function readServer(
   };
 }
 
-/** Reads the facts of the server to which a proxy sends this key. */
-export async function readBehindProxy(
+/** With twelve visits, so many random keys miss a given one of 32 servers in 1 of 2000 checks. */
+const KEYS_OF_A_VISIT = 20;
+
+/** Reads the servers to which a proxy sends some random keys. A key that fails gives no facts. */
+export function readBehindProxy(
   {client}: Connection,
   {address}: RedisUrl,
-  key: string,
-): Promise<ServerFacts> {
-  const reading = runScript(clientOf(client), readInfo, [key], []);
-  const info = fieldsOf(await within(REPLY_WITHIN_MS, reading).catch(() => undefined));
-  return {address, ...factsOfInfo(info), wasFlushed: wasFlushed(info)};
+  newKey: () => string,
+): Promise<readonly ServerFacts[]> {
+  const readOne = async (): Promise<ServerFacts> => {
+    const reading = runScript(clientOf(client), readInfo, [newKey()], []);
+    const info = fieldsOf(await within(REPLY_WITHIN_MS, reading).catch(() => undefined));
+    return {address, ...factsOfInfo(info), wasFlushed: wasFlushed(info)};
+  };
+  return Promise.all(Array.from({length: KEYS_OF_A_VISIT}, readOne));
 }
 
 function fieldsOf(reply: unknown): Fields {
@@ -63,6 +69,7 @@ const factsOfInfo = (info: Fields): Partial<ServerFacts> => ({
   id: textIn(info, 'run_id', /^\w+$/),
   version: textIn(info, 'redis_version', /^\d+\.\d+[\w.-]*$/),
   role: choiceIn(info, 'role', {master: 'master', slave: 'replica'} as const),
+  isSentinel: info.has('sentinel_masters'),
   isInCluster: choiceIn(info, 'cluster_enabled', {0: false, 1: true}),
   replicationId: textIn(info, 'master_replid', /^\w+$/),
   replicaCount: replicaCountOf(info),

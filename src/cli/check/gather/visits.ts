@@ -43,6 +43,11 @@ export class Visits {
     return [...this.#failures.values()];
   }
 
+  /** Notes a server that gets no visit. The address of a dead server may be a stranger's by now. */
+  leaveOut(address: string, reason: string): void {
+    if (!this.#failures.has(address)) this.#failures.set(address, `${address}: ${reason}`);
+  }
+
   /**
    * Visits each host of a URL, and each address of such a host, because a client on another machine
    * may choose another one. The visits are repeated, because a load balancer chooses anew each time.

@@ -75,7 +75,7 @@ export const flush: ServerRule = {
     return {
       level: 'warning',
       message: 'Somebody has sent FLUSHDB or FLUSHALL, which can delete held locks too',
-      cure: 'Clear a cache by its own prefix, or keep locks on another Redis',
+      cure: 'Clear a cache by its own prefix, or keep locks on another Redis. CONFIG RESETSTAT makes Redis forget the earlier flushes',
     };
   },
 };

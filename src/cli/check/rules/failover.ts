@@ -44,7 +44,7 @@ export const replicas: NodeRule = {
     return {
       level: 'unknown',
       message: 'Some replicas were not examined, whose settings count after a failover',
-      cure: 'Give each replica the settings of its master',
+      cure: 'Make sure that each replica has the settings of its master, and then pass --ignore replicas',
     };
   },
 };
@@ -73,7 +73,7 @@ export const clocks: NodeRule = {
       level: 'unknown',
       message:
         'The clock of a replica cannot be compared. If it is ahead, locks expire early there',
-      cure: 'Run NTP on all servers',
+      cure: 'Make sure that all servers run NTP, and then pass --ignore clocks',
     };
   },
 };
@@ -107,14 +107,23 @@ const replicasOf = (master: ServerFacts, {servers}: NodeFacts): readonly ServerF
     ({role, replicationId}) => role === 'replica' && replicationId === master.replicationId,
   );
 
+/** Returns the TTL that the pages Cluster and Sentinel recommend. */
+function secondsForFailover(node: NodeFacts, required: number): number {
+  if (node.url.isCluster) return 40;
+  // Without a spare replica, locks wait until the old master has become a replica.
+  const mustAllConfirm = mastersOf(node).some(({replicaCount}) => replicaCount === required);
+  return required > 0 && mustAllConfirm ? 30 : 20;
+}
+
 export const ttl: NodeRule = {
   id: 'ttl',
-  judgeNode({url}, {ttlMs}) {
-    const seconds = url.isCluster ? 40 : 20;
-    if (isOneServer(url) || ttlMs >= seconds * 1000) return undefined;
+  judgeNode(node, {replicas: required, ttlMs}) {
+    const seconds = secondsForFailover(node, required);
+    if (isOneServer(node.url) || ttlMs >= seconds * 1000) return undefined;
+    const occasion = node.url.isCluster ? 'when a master crashes' : 'even in a planned failover';
     return {
       level: 'note',
-      message: 'With the default timeouts of Redis, held locks run out during a failover',
+      message: `With the default timeouts of Redis, held locks can run out ${occasion}`,
       cure: `Give the locker a \`ttlMs\` of ${seconds} s, and check again with --ttl ${seconds}s`,
     };
   },

@@ -4,7 +4,7 @@ import {exclusion, features, locks, notifications, permissions} from './locks.js
 import {independence, quorum} from './nodes.js';
 import type {Rule} from './rule.js';
 import {announcements, priorities, sentinels} from './sentinel.js';
-import {certificate, distance, proxy, reach, role, version} from './servers.js';
+import {certificate, distance, proxy, reach, role, slots, version} from './servers.js';
 
 /** All rules, in the order in which the findings of one level are printed. */
 export const RULES: readonly Rule[] = [
@@ -12,6 +12,7 @@ export const RULES: readonly Rule[] = [
   role,
   version,
   independence,
+  slots,
   permissions,
   locks,
   eviction,

@@ -1,12 +1,21 @@
 // The rules about what has happened to real locks.
 
+import {isPermanent} from '../../redis/connect.js';
 import {withCommandLineAdvice} from '../../redis/hints.js';
 import {FOR_LOCKS, type SentinelFacts} from '../facts.js';
 import {ok, type NodeRule} from './rule.js';
 
 export const locks: NodeRule = {
   id: 'locks',
-  judgeNode({trial}) {
+  judgeNode({trial, unreached}) {
+    if (trial === undefined && unreached.some((reason) => isPermanent(reason))) {
+      return {
+        level: 'error',
+        message: 'A node cannot be used with this URL, so it never votes',
+        details: unreached,
+        cure: 'Correct the URL of that node',
+      };
+    }
     // The trial ends early at a second holder, which `exclusion` reports.
     if (trial === undefined || trial.isExclusive === false) return undefined;
     if (trial.failure === undefined) {
@@ -23,7 +32,7 @@ export const locks: NodeRule = {
 
 export const exclusion: NodeRule = {
   id: 'exclusion',
-  judgeNode({trial, sentinels}) {
+  judgeNode({trial, sentinels, cluster}) {
     if (trial === undefined) return undefined;
     const masters = differentMastersOf(sentinels);
     if (masters.length > 1) {
@@ -34,6 +43,13 @@ export const exclusion: NodeRule = {
         cure: 'Unless a failover is under way, make all but one of these servers replicas',
       };
     }
+    if (cluster?.isSplit === true) {
+      return {
+        level: 'error',
+        message: 'This URL leads to several Clusters, each of which grants locks',
+        cure: 'Let all addresses of the URL lead to the same Cluster',
+      };
+    }
     if (trial.isExclusive === undefined) {
       return {
         level: 'unknown',
@@ -41,7 +57,7 @@ export const exclusion: NodeRule = {
         cure: 'Mend the other findings, and check again',
       };
     }
-    if (trial.isExclusive) return ok('Other connections are refused a held lock');
+    if (trial.isExclusive) return ok('Each connection that tried a held lock was refused');
     return {
       level: 'error',
       message: 'Two connections have held the same lock, so this URL leads to several servers',
@@ -69,7 +85,11 @@ export const permissions: NodeRule = {
         cure: 'Mend the other findings, and check again',
       };
     }
-    if (missing.length === 0) return ok('The user may run the commands that a locker needs');
+    if (missing.length === 0) {
+      // Only a notification shows that the user may subscribe.
+      if (trial.doNotificationsArrive !== true) return undefined;
+      return ok('On the present masters, the user may run the commands that a locker needs');
+    }
     return {
       level: missing.some(({neededFor}) => neededFor === FOR_LOCKS) ? 'error' : 'note',
       message: 'Redis refuses the user something that a locker needs',

@@ -45,7 +45,7 @@ export const sentinels: NodeRule = {
     const counts = all.flatMap(({votes}) => votes ?? []);
     if (counts.length === 0) return undefined;
     const scarce = counts.find(({needed, up}) => up <= needed);
-    if (scarce === undefined) return ok('A failover works without one of the sentinels');
+    if (scarce === undefined) return ok('If one sentinel fails, enough others can vote');
     return {
       level: 'note',
       message: `A failover needs ${scarce.needed} of the sentinels, and no more than ${scarce.up} of them can vote`,

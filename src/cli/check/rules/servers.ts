@@ -22,6 +22,13 @@ export const role: ServerRule = {
   id: 'role',
   judgeServer(server, {url}) {
     if (!isOneServer(url)) return undefined;
+    if (server.isSentinel === true) {
+      return {
+        level: 'error',
+        message: 'The address leads to a sentinel, which stores no locks',
+        cure: 'Use a URL such as redis+sentinel://host:26379/name-of-the-master',
+      };
+    }
     if (server.isInCluster === true) {
       return {
         level: 'error',
@@ -39,6 +46,18 @@ export const role: ServerRule = {
   },
 };
 
+export const slots: NodeRule = {
+  id: 'slots',
+  judgeNode({cluster}) {
+    if (cluster === undefined || cluster.slotsWithoutMaster === 0) return undefined;
+    return {
+      level: 'error',
+      message: `${cluster.slotsWithoutMaster} hash slots have no master, so their names cannot be locked`,
+      cure: 'Assign all slots, for example with `redis-cli --cluster fix`',
+    };
+  },
+};
+
 export const reach: NodeRule = {
   id: 'reach',
   judgeNode({unreached}) {
@@ -47,7 +66,7 @@ export const reach: NodeRule = {
       level: 'unknown',
       message: 'Some servers could not be examined, and may be unsafe',
       details: unreached,
-      cure: 'Start these servers, or check from a machine that reaches them',
+      cure: 'Let these servers run, and accept this machine and this user. Remove a server that is gone for good with SENTINEL RESET or CLUSTER FORGET',
     };
   },
 };
@@ -60,7 +79,7 @@ export const proxy: NodeRule = {
       level: 'unknown',
       message:
         'This seems to be a proxy. If its list of servers changes, locks get a second holder',
-      cure: 'Keep that list fixed. In twemproxy, set `auto_eject_hosts: false`',
+      cure: 'Keep that list fixed. In twemproxy, set `auto_eject_hosts: false`, and `hash_tag: "{}"` for the keys that belong together',
     };
   },
 };
