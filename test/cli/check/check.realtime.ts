@@ -25,17 +25,21 @@ describe('`holdfast check`', () => {
     await using cluster = await startCluster([...SAFE, ...PATIENT_CLUSTER]);
 
     for (const name of PACKAGES) {
+      // The prefix must not get in front of a subcommand, such as GET of CONFIG.
+      const prefix = name === 'redis' ? '?keyPrefix=shop:' : '';
       const alarmsOf = async (url: string, ...args: string[]) =>
         (await check(url, args, copyWith(name))).alarms;
       const ofGroup = await check(
-        sentinelUrl(...group.sentinels),
+        sentinelUrl(...group.sentinels) + prefix,
         ['--replicas', '1'],
         copyWith(name),
       );
 
-      expect(await alarmsOf(server.url), name).to.deep.equal([]);
+      expect(await alarmsOf(server.url + prefix), name).to.deep.equal([]);
       expect(await alarmsOf(balancer.url), name).to.deep.equal(['exclusion']);
-      expect(await alarmsOf(at(cluster.nodes, 0).url, '--cluster'), name).to.deep.equal([]);
+      expect(await alarmsOf(at(cluster.nodes, 0).url + prefix, '--cluster'), name).to.deep.equal(
+        [],
+      );
       expect(ofGroup.alarms, name).to.deep.equal(['persistence']);
       expect(ofGroup.levels, name).to.include({sentinels: 'ok', notifications: 'ok'});
     }
@@ -95,7 +99,10 @@ describe('`holdfast check`', () => {
       async () => {
         await using one = await startCluster(PATIENT_CLUSTER, 1);
         await using other = await startCluster(PATIENT_CLUSTER, 1);
-        using balancer = await startForwarder([...one.nodes, ...other.nodes]);
+        // The slots alone must be enough to tell the two apart.
+        using balancer = await startForwarder([...one.nodes, ...other.nodes], {
+          request: (data) => data.replace('NODES', 'NOPES'),
+        });
 
         const result = await check(balancer.url, ['--cluster']);
 
@@ -120,6 +127,27 @@ describe('`holdfast check`', () => {
 
       expect(result.textOf('reach')).to.include(`:${spare.port}`);
       expect(result.textOf('slots')).to.include('2 hash slots');
+    });
+
+    together('finds a slot that only its former master knows to be unassigned', async () => {
+      await using cluster = await startCluster(
+        [...PATIENT_CLUSTER, '--cluster-require-full-coverage', 'no'],
+        2,
+      );
+      await call(at(cluster.nodes, 0), 'CLUSTER', 'DELSLOTS', '1');
+      const seeds = cluster.nodes.map(({url}) => url);
+
+      expect((await check(seeds, ['--cluster'])).levels).to.include({slots: 'error'});
+    });
+
+    together('finds a node whose sentinel does not know the master', async () => {
+      await using one = await startSafe();
+      await using other = await startSafe();
+      await using sentinel = await startSentinelOf(one);
+
+      const {levels} = await check([one.url, other.url, `${sentinelUrl(sentinel)}-mistyped`]);
+
+      expect(levels).to.include({locks: 'error'});
     });
 
     together('finds a sentinel behind a plain URL', async () => {

@@ -222,10 +222,18 @@ describe('`holdfast check` on a Cluster', () => {
     expect(levels).to.include({locks: 'error', permissions: 'error'});
   });
 
+  it('examines the masters that only the seed node takes for failed', async () => {
+    using seed = await startForwarder([at(cluster.nodes, 0)], {
+      reply: (data) => data.replaceAll(' master - ', ' fail?, - '),
+    });
+
+    expect((await check(seed.url, ['--cluster'])).alarms).to.deep.equal([]);
+  });
+
   it('finds a server of the Cluster behind a plain URL', async () => {
     const result = await check(at(cluster.nodes, 0).url);
 
-    expect(result.levels).to.include({role: 'error'});
+    expect(result.levels).to.include({role: 'error'}).and.not.include({locks: 'ok'});
     expect(result.textOf('role')).to.include('--cluster');
   });
 });

@@ -13,6 +13,8 @@ export interface SlotRange {
   readonly last: number;
   readonly master: Endpoint;
   readonly replicas: readonly Endpoint[];
+  /** The ids of these servers. */
+  readonly ids: readonly string[];
 }
 
 /** So many names reach even a master with a single slot, in all but 1 of 400 checks. */
@@ -20,13 +22,17 @@ const MAX_TRIED_NAMES = 100_000;
 
 const SLOTS = 16_384;
 
+interface ListedServer {
+  readonly id: string;
+  readonly address: string;
+  readonly hasFailed: boolean;
+}
+
 /** What one server says about its Cluster. */
 interface View {
   readonly ranges: readonly SlotRange[];
-  /** The ids of all servers; empty if the server has refused to list them. */
-  readonly ids: ReadonlySet<string>;
-  /** The addresses of the failed servers. `CLUSTER SLOTS` leaves failed replicas out. */
-  readonly failed: readonly string[];
+  /** All servers, including failed replicas; empty if the server has refused to list them. */
+  readonly listed: readonly ListedServer[];
 }
 
 interface Cluster {
@@ -40,16 +46,29 @@ export async function readCluster(visits: Visits, url: RedisUrl): Promise<Cluste
   const all = await visits.toEntrances({...url, isCluster: false}, readView);
   // A server that was removed from its Cluster knows no slots, and grants no locks.
   const views = all.filter(({ranges}) => ranges.length > 0);
-  for (const address of views.flatMap(({failed}) => failed)) {
-    visits.leaveOut(address, 'the Cluster lists this server as failed');
-  }
-
   const ranges = views.flatMap((view) => view.ranges);
-  const [first, ...others] = views.map(({ids}) => ids).filter(({size}) => size > 0);
-  const isSplit = others.some((ids) => [...ids].every((id) => first?.has(id) === false));
-  const slotsWithoutMaster = mastersBySlot(ranges).filter((each) => each === undefined).length;
-  return {facts: all.length > 0 ? {isSplit, slotsWithoutMaster} : undefined, ranges};
+  // A server that any view names for its slots gets a visit, which shows whether it has failed.
+  const inUse = new Set(ranges.flatMap(({ids}) => ids));
+  for (const {id, address, hasFailed} of views.flatMap(({listed}) => listed)) {
+    if (hasFailed && !inUse.has(id))
+      visits.leaveOut(address, 'the Cluster lists this server as failed');
+  }
+  return {facts: all.length > 0 ? factsOf(views) : undefined, ranges};
 }
+
+function factsOf(views: readonly View[]): ClusterFacts {
+  const [first, ...others] = views.map(idsIn).filter(({size}) => size > 0);
+  const holes = views.map(
+    ({ranges}) => mastersBySlot(ranges).filter((each) => each === undefined).length,
+  );
+  return {
+    isSplit: others.some((ids) => [...ids].every((id) => first?.has(id) === false)),
+    slotsWithoutMaster: views.length === 0 ? SLOTS : Math.max(...holes),
+  };
+}
+
+const idsIn = ({ranges, listed}: View): ReadonlySet<string> =>
+  new Set([...ranges.flatMap(({ids}) => ids), ...listed.map(({id}) => id)]);
 
 async function readView(connection: Connection, url: RedisUrl): Promise<View> {
   const ranges = await readSlots(connection, url);
@@ -57,25 +76,24 @@ async function readView(connection: Connection, url: RedisUrl): Promise<View> {
   // the flag stays `fail?`.
   const list = String(await ask(connection, 'CLUSTER', 'NODES').catch(() => ''));
   const lines = list.matchAll(/^(\w+) ([^\s@]+)(?:@\S*)? (\S+)/gm);
-  const servers = Array.from(lines, ([, id = '', address = '', flags = '']) => ({
+  const listed = Array.from(lines, ([, id = '', address = '', flags = '']) => ({
     id,
     address,
-    flags,
+    hasFailed: /\bfail\b/.test(flags),
   }));
-  return {
-    ranges,
-    ids: new Set(servers.map(({id}) => id)),
-    failed: servers.filter(({flags}) => /\bfail\b/.test(flags)).map(({address}) => address),
-  };
+  return {ranges, listed};
 }
 
 /** Rejects if the reply has another form. */
-async function readSlots(connection: Connection, {hosts}: RedisUrl): Promise<SlotRange[]> {
+async function readSlots(
+  connection: Connection,
+  {hosts, serverName}: RedisUrl,
+): Promise<SlotRange[]> {
   const endpointOf = (server: unknown): Endpoint => {
     const [host, port] = listOf(server);
     // A server without a host is on the host that has replied.
     const isNamed = typeof host === 'string' && host !== '';
-    return {host: isNamed ? host : (hosts[0]?.host ?? ''), port: Number(port)};
+    return {host: isNamed ? host : (serverName ?? hosts[0]?.host ?? ''), port: Number(port)};
   };
   return listOf(await ask(connection, 'CLUSTER', 'SLOTS')).map((range) => {
     const [first, last, master, ...replicas] = listOf(range);
@@ -84,6 +102,9 @@ async function readSlots(connection: Connection, {hosts}: RedisUrl): Promise<Slo
       last: Number(last),
       master: endpointOf(master),
       replicas: replicas.map(endpointOf),
+      ids: [master, ...replicas]
+        .map((server) => listOf(server)[2])
+        .filter((id) => typeof id === 'string'),
     };
   });
 }

@@ -6,6 +6,8 @@ import {ADDRCONFIG, promises as dns} from 'node:dns';
 import {messageOf} from '../../../common/message-of.js';
 import {within} from '../../../common/within.js';
 import {clientOf} from '../../../redis/clients/index.js';
+import {fromNodeRedis} from '../../../redis/clients/node-redis/adapter.js';
+import {isNodeRedis} from '../../../redis/clients/node-redis/client.js';
 import {connect} from '../../redis/connect.js';
 import type {Connection, CreateConnection} from '../../redis/connection.js';
 import {textOf, type Endpoint, type RedisUrl} from '../../redis/url.js';
@@ -25,8 +27,13 @@ const VISITS_AT_A_TIME = 4;
 const ALL_VISITS_MS = 60_000;
 
 /** Sends a command without a key to the server of a connection. */
-export const ask = ({client}: Connection, command: string, ...args: string[]): Promise<unknown> =>
-  within(REPLY_WITHIN_MS, clientOf(client).send(command, args));
+export function ask({client}: Connection, command: string, ...args: string[]): Promise<unknown> {
+  // The adapter for the package `redis` would put the client's prefix before a subcommand.
+  const adapter = isNodeRedis(client)
+    ? fromNodeRedis(client, {omitsKeyPrefix: true})
+    : clientOf(client);
+  return within(REPLY_WITHIN_MS, adapter.send(command, args));
+}
 
 export class Visits {
   readonly #create: CreateConnection;

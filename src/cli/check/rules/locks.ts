@@ -1,24 +1,29 @@
 // The rules about what has happened to real locks.
 
-import {isPermanent} from '../../redis/connect.js';
-import {withCommandLineAdvice} from '../../redis/hints.js';
+import {isPermanent, isWrongUrl} from '../../redis/connect.js';
+import {isOneServer} from '../../redis/connection.js';
+import {hintFor, withCommandLineAdvice} from '../../redis/hints.js';
 import {FOR_LOCKS, type SentinelFacts} from '../facts.js';
 import {ok, type NodeRule} from './rule.js';
 
 export const locks: NodeRule = {
   id: 'locks',
-  judgeNode({trial, unreached}) {
-    if (trial === undefined && unreached.some((reason) => isPermanent(reason))) {
+  judgeNode({url, trial, servers, unreached}) {
+    const refusal = unreached.find((reason) => isPermanent(reason) || isWrongUrl(reason));
+    if (trial === undefined && refusal !== undefined) {
       return {
         level: 'error',
         message: 'A node cannot be used with this URL, so it never votes',
-        details: unreached,
-        cure: 'Correct the URL of that node',
+        details: [refusal],
+        cure: hintFor(url, refusal) ?? 'Correct the URL of that node',
       };
     }
     // The trial ends early at a second holder, which `exclusion` reports.
     if (trial === undefined || trial.isExclusive === false) return undefined;
     if (trial.failure === undefined) {
+      // `role` reports such a server, and the trial has passed only by luck.
+      const hasWrongRole = servers.some(({role, isInCluster}) => role === 'replica' || isInCluster);
+      if (isOneServer(url) && hasWrongRole) return undefined;
       return ok('Acquiring, extending, waiting, releasing and fencing tokens work');
     }
     return {

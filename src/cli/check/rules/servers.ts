@@ -78,8 +78,8 @@ export const proxy: NodeRule = {
     return {
       level: 'unknown',
       message:
-        'This seems to be a proxy. If its list of servers changes, locks get a second holder',
-      cure: 'Keep that list fixed. In twemproxy, set `auto_eject_hosts: false`, and `hash_tag: "{}"` for the keys that belong together',
+        'This seems to be a proxy. If its list of servers changes, or differs between its instances, locks get a second holder',
+      cure: 'Keep that list fixed and equal. In twemproxy, set `auto_eject_hosts: false`, and `hash_tag: "{}"` for the keys that belong together',
     };
   },
 };
