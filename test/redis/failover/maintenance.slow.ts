@@ -4,8 +4,10 @@
 import {expect} from 'chai';
 import {fork, type ChildProcess} from 'node:child_process';
 
+import {at} from '../../support/nodes.js';
+import {call} from '../../support/servers/group.js';
 import {until} from '../../support/until.js';
-import {deployments, PATIENCE_MS} from './support/deployments.js';
+import {deployments, PATIENCE_MS, type Deployment} from './support/deployments.js';
 import {operations} from './support/operations.js';
 import type {Order, Setup, Use} from './workers/maintenance.worker.js';
 
@@ -18,6 +20,11 @@ const CLIENTS = [
   {library: 'redis 6', replicas: 1},
 ];
 
+const SHARDED_CLIENTS = [
+  {library: 'ioredis 6', replicas: 1, shardedNotifications: true},
+  {library: 'redis 6', replicas: 0, shardedNotifications: true},
+];
+
 class Application {
   readonly #title: string;
   readonly #child: ChildProcess;
@@ -26,7 +33,7 @@ class Application {
   #hasEnded = false;
 
   constructor(setup: Setup) {
-    this.#title = `${setup.library} with replicas: ${setup.replicas}`;
+    this.#title = JSON.stringify({...setup, place: undefined});
     this.#child = fork(WORKER, [JSON.stringify(setup)], {execArgv: [], silent: true});
     this.#child.stderr?.on('data', (text: Buffer) => (this.#stderr += text.toString()));
     this.#child.on('message', (state: string) => (this.#state = state));
@@ -65,6 +72,11 @@ class Application {
   }
 }
 
+/** Redis 6.2 does not know the command. */
+const hasShardChannels = async ({place, shards}: Deployment): Promise<boolean> =>
+  place.topology === 'Cluster' &&
+  String(await call(at(shards.flat(), 0), 'COMMAND', 'INFO', 'SPUBLISH')) !== '';
+
 describe('locks keep working, and processes exit by themselves', function () {
   this.timeout(5 * PATIENCE_MS);
 
@@ -78,7 +90,10 @@ describe('locks keep working, and processes exit by themselves', function () {
           Promise.all(applications.map((each) => each.useLocks(use)));
         try {
           await deployment.untilHealthy();
-          for (const client of CLIENTS) applications.push(new Application({...client, place}));
+          const clients = (await hasShardChannels(deployment))
+            ? [...CLIENTS, ...SHARDED_CLIENTS]
+            : CLIENTS;
+          for (const client of clients) applications.push(new Application({...client, place}));
           await Promise.all(applications.map((each) => each.untilReady()));
           // A failover may lose a lock that has not reached the replicas yet.
           await deployment.untilHealthy();

@@ -4,6 +4,7 @@ import {Machine, MemoryRedis, type VirtualClock} from 'holdfast/testing';
 
 import type {Range} from './numbers.js';
 import {isRefused, isWrite, REPLICA, withRefusedWrites, type Refusal} from './refusals.js';
+import {withShardCommands} from './shard-channels.js';
 
 /** The network between a server and all its clients. */
 export interface Network {
@@ -36,6 +37,8 @@ export class VirtualServer {
   readonly memory: MemoryRedis;
   network: Network = NEARBY;
   refusal: Refusal | undefined;
+  /** The id in hexadecimal digits. Without an id, scripts find no shard channels, as on Redis 6.2. */
+  clusterId: string | undefined;
   /** The reply to the password of a new connection; undefined if the password is right. */
   loginError: string | undefined;
   /** How long the server takes for each step of a login. */
@@ -205,7 +208,8 @@ export class VirtualServer {
     if (text === undefined) {
       return Promise.reject(new Error('NOSCRIPT No matching script. Please use EVAL.'));
     }
-    const script = refusal === undefined ? text : withRefusedWrites(text, refusal);
+    const complete = this.clusterId === undefined ? text : withShardCommands(text, this.clusterId);
+    const script = refusal === undefined ? complete : withRefusedWrites(complete, refusal);
     return this.memory.send('EVAL', [script, ...rest]);
   }
 }

@@ -9,11 +9,12 @@ const {Locker} = await loadHoldfast();
 export interface Contention {
   readonly place: Place;
   readonly name: string;
+  readonly shardedNotifications?: boolean;
 }
 
-const {place, name} = JSON.parse(process.argv[2] ?? '') as Contention;
+const {place, name, shardedNotifications} = JSON.parse(process.argv[2] ?? '') as Contention;
 const clients = connectTo(place);
-const locker = new Locker(clients, {timeoutMs: Infinity});
+const locker = new Locker(clients, {timeoutMs: Infinity, shardedNotifications});
 if ((await locker.tryAcquire(name)) !== undefined) throw new Error('nobody holds it');
 process.stdout.write('waiting\n');
 const lock = await locker.acquire(name);

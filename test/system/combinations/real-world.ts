@@ -74,7 +74,7 @@ class RealWorld implements World {
   }
 
   async connect(program: Program, servers: readonly RedisServer[]): Promise<void> {
-    const {seed, lockers, keyPrefix, sharing} = program;
+    const {seed, lockers, keyPrefix, sharing, shardedLockers = 0} = program;
     const open = async (index: number): Promise<Opened[]> => {
       const library = at(connecting, (seed + index) % connecting.length);
       const opening = servers.map(({host, port}) => {
@@ -90,7 +90,7 @@ class RealWorld implements World {
     for (let index = 0; index < lockers; index += 1) {
       const clients = sharing === 'client' ? first : clientsOf(await open(index + 1));
       this.participants.push({
-        locker: new Locker(clients, {keyPrefix}),
+        locker: new Locker(clients, {keyPrefix, shardedNotifications: index < shardedLockers}),
         client: at(clients, 0),
         observer,
         process: this,

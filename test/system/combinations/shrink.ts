@@ -21,7 +21,8 @@ export async function shrink(
       if (!(await attempt({steps: smallest.steps.toSpliced(from, size)}))) from += size;
     }
   }
-  for (const simpler of [{nodes: 1}, {sharing: 'process'}] as const) await attempt(simpler);
+  for (const simpler of [{nodes: 1}, {sharing: 'process'}, {shardedLockers: 0}] as const)
+    await attempt(simpler);
   for (const [index, first] of smallest.steps.entries()) {
     for (const change of changesOf(first)) {
       await attempt({

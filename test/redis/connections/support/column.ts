@@ -55,11 +55,15 @@ export class Scene {
   }
 }
 
-/** @param atATime limits how many cells run at once. Such cells must not call `together`. */
+/**
+ * @param atATime limits how many cells run at once. Such cells must not call `together`.
+ * @param addHooks adds the hooks of mocha that run before the servers start.
+ */
 export function describeColumn(
   title: string,
   cells: readonly Cell[],
   atATime: number = Infinity,
+  addHooks: () => void = () => {},
 ): void {
   if (cells.length === 0) return;
   const keyOf = ({form, isSecured}: Cell): string => `${form.topology} ${isSecured}`;
@@ -67,6 +71,7 @@ export function describeColumn(
   describe(title, function () {
     // The first test lasts until the slowest cell has come through all steps that the cells share.
     this.timeout(5 * PATIENCE_MS);
+    addHooks();
     const scenes = new Map<string, Scene>();
     let prepared: readonly (Disposable | undefined)[] = [];
 

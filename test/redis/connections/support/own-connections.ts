@@ -12,6 +12,7 @@ import {isAtLeast} from '../../../support/clients/packages.js';
 import {blockUntilRenewed} from '../../../support/block-until-renewed.js';
 import {at} from '../../../support/nodes.js';
 import {until} from '../../../support/until.js';
+import {needsShardChannels} from '../../notifications/support/shard-scene.js';
 import {describeColumn, type Scene} from './column.js';
 import {expectExclusion, newTaggedName} from './expect-exclusion.js';
 import {forms, sentinelLoginOf, type Application, type Form, type Settings} from './forms.js';
@@ -103,6 +104,7 @@ interface Column {
   run(subject: Subject): Promise<void>;
   /** Whether the cells take steps together, and so must all run at once. */
   readonly isInStep?: boolean;
+  readonly addHooks?: () => void;
 }
 
 const isSubscriber = ({sub}: Record<string, string>): boolean => Number(sub) > 0;
@@ -210,6 +212,27 @@ async function forNotifications(subject: Subject): Promise<void> {
   await until(() => lock.signal.aborted, PATIENCE_MS);
 }
 
+async function forShardChannels(subject: Subject): Promise<void> {
+  const {scene, form, settings} = subject;
+  const {servers} = scene;
+  using application = await subject.open();
+  using other = await subject.open();
+  await using locker = form.newLocker(application, {...LONG_TTL, shardedNotifications: true});
+  await using otherLocker = form.newLocker(other, LONG_TTL);
+  const name = newTaggedName();
+  const held = await otherLocker.acquire(name);
+
+  const waiting = locker.acquire(name, {timeoutMs: Infinity});
+
+  // A waiter names its shard channel only after a message has arrived there.
+  const queue = `${settings.keyPrefix ?? ''}lock:${name}:queue`;
+  const isSharded = async () => (await servers.ask(servers.master, 'HVALS', queue)).includes('@');
+  await Promise.race([waiting, until(isSharded, 2 * PATIENCE_MS)]);
+  await subject.connectionOf(application, ({ssub}) => Number(ssub) > 0);
+  await held.release();
+  await subject.expectInPlace(await waiting);
+}
+
 async function inWorkerThread(subject: Subject): Promise<void> {
   const {scene, form} = subject;
   // The proxy would stand still while the event loop is blocked.
@@ -284,6 +307,12 @@ const COLUMNS: readonly Column[] = [
   {title: 'the connection for a second opinion', isOpenedFor: isNoPool, run: forSecondOpinion},
   {title: 'the subscriber', isOpenedFor: isNoPool, run: forNotifications},
   {
+    title: 'the subscriber for shard channels',
+    isOpenedFor: ({topology}) => topology === 'Cluster',
+    run: forShardChannels,
+    addHooks: needsShardChannels,
+  },
+  {
     title: 'the connection of the worker thread',
     // The manual says that the thread needs ioredis or iovalkey.
     isOpenedFor: ({family}) => family === 'ioredis',
@@ -318,6 +347,7 @@ export function describeOwnConnections(
           };
         }),
       );
-    describeColumn(column.title, cells, column.isInStep === true ? Infinity : CELLS_AT_A_TIME);
+    const atATime = column.isInStep === true ? Infinity : CELLS_AT_A_TIME;
+    describeColumn(column.title, cells, atATime, column.addHooks);
   }
 }

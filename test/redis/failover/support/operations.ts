@@ -5,7 +5,7 @@ import {until} from '../../../support/until.js';
 import type {Use} from '../workers/maintenance.worker.js';
 import {PATIENCE_MS, rolesIn, type Deployment} from './deployments.js';
 
-/** Lets every locker acquire and release a lock on each shard. */
+/** Lets every locker acquire and release a lock on each shard, or end its long waits. */
 type UseLocks = (use: Use) => Promise<unknown>;
 
 type Operation = (deployment: Deployment, useLocks: UseLocks) => Promise<void>;
@@ -23,7 +23,9 @@ export const operations: Readonly<Record<string, Operation>> = {
   'a rolling restart': restartInTurn,
 };
 
-async function closeIdleConnections({shards}: Deployment): Promise<void> {
+async function closeIdleConnections({shards}: Deployment, useLocks: UseLocks): Promise<void> {
+  // The connection of a waiter is never idle.
+  await useLocks('stop waiting');
   await Promise.all(
     shards.flat().map(async (server) => {
       const before = new Set(await connectionIds(server));

@@ -1,6 +1,7 @@
 // An application that lives through maintenance. It holds a lock on each shard, and follows the
 // orders of the test. A check that fails ends the process with its error.
 import type {Lock, Locker} from 'holdfast';
+import {Cluster} from 'ioredis';
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
 
@@ -18,10 +19,11 @@ export interface Setup {
   /** The title of a client package, such as `redis 6`. */
   readonly library: string;
   readonly replicas: number;
+  readonly shardedNotifications?: boolean;
   readonly place: Place;
 }
 
-export type Use = 'ask once' | 'wait for locks';
+export type Use = 'ask once' | 'wait for locks' | 'stop waiting';
 export type Order = Use | 'finish';
 
 /** With this TTL, locks survive a planned failover, and connections are idle between renewals. */
@@ -30,13 +32,22 @@ const TTL_MS = 30_000;
 /** In a Cluster with three shards, each of these hash tags belongs to another shard. */
 const HASH_TAGS = ['{a}', '{b}', '{c}'];
 
-const {library, replicas, place} = JSON.parse(at(process.argv, 2)) as Setup;
+const {
+  library,
+  replicas,
+  shardedNotifications = false,
+  place,
+} = JSON.parse(at(process.argv, 2)) as Setup;
 const holdfast = await loadHoldfast();
 
 async function connect(): Promise<{readonly locker: Locker; close(): Promise<void>}> {
   const opened = await libraries.find(({name}) => name === library)?.open(place);
   assert.ok(opened, `There is no client library ${library}`);
-  const locker = new holdfast.Locker(opened.client, {replicas, ttlMs: TTL_MS});
+  const locker = new holdfast.Locker(opened.client, {
+    replicas,
+    shardedNotifications,
+    ttlMs: TTL_MS,
+  });
   return {
     locker,
     async close() {
@@ -74,6 +85,34 @@ async function passOn(name: string, lock: Lock, waiter: Locker): Promise<Lock> {
   return next;
 }
 
+/** Resolves when the waiter for each of these names listens on the present master of that name. */
+async function untilSharded(names: readonly string[]): Promise<void> {
+  const observer = new Cluster([...place.addresses], {natMap: {...place.natMap}});
+  const script = `local id = string.sub(redis.call('CLUSTER', 'MYID'), 1, 8)
+    return string.find(table.concat(redis.call('HVALS', KEYS[1])), '@' .. id)`;
+  for (const name of names) {
+    await until(async () => Boolean(await observer.eval(script, 1, `lock:${name}:queue`)), TTL_MS);
+  }
+  observer.disconnect();
+}
+
+/** With `shardedNotifications`, lets a locker wait at each master. The returned function ends that. */
+async function standBy(waiter: Locker, owner: Locker): Promise<(() => Promise<void>) | undefined> {
+  if (!shardedNotifications) return undefined;
+  const names = HASH_TAGS.map((tag) => newName(tag));
+  const locks = await Promise.all(names.map((name) => owner.acquire(name)));
+  const assertFree = (): void =>
+    assert.ok(!locks.some(({isHeld}) => isHeld), 'A lock has two holders');
+  const sections = names.map((name) => waiter.using(name, {timeoutMs: Infinity}, assertFree));
+  await untilSharded(names);
+  return async () => {
+    await untilSharded(names);
+    const released = await Promise.all(locks.map((lock) => lock.release()));
+    assert.ok(!released.includes(false), 'A held lock was lost');
+    await Promise.all(sections);
+  };
+}
+
 async function nextOrder(): Promise<Order> {
   process.send?.('ready');
   const [order] = (await once(process, 'message')) as [Order];
@@ -94,13 +133,20 @@ for (const tag of HASH_TAGS) {
   // Both lockers use each shard, so that the maintenance finds their connections open.
   held.set(name, await passOn(name, await rival.locker.acquire(name), holder.locker));
 }
+let endStandby = await standBy(rival.locker, holder.locker);
 
 for (let order = await nextOrder(); order !== 'finish'; order = await nextOrder()) {
-  await useLocks(rival.locker, order);
-  await useLocks(holder.locker, order);
+  if (order === 'stop waiting') {
+    await endStandby?.();
+    endStandby = undefined;
+  } else {
+    await useLocks(rival.locker, order);
+    await useLocks(holder.locker, order);
+  }
 }
 
-await Promise.all([...held.values()].map((lock) => untilRenewed(lock)));
+endStandby ??= await standBy(rival.locker, holder.locker);
+await Promise.all([endStandby?.(), ...Array.from(held.values(), (lock) => untilRenewed(lock))]);
 for (const [name, lock] of held) {
   assert.equal(await rival.locker.tryAcquire(name), undefined, 'A lock has two holders');
   const ofRival = await passOn(name, lock, rival.locker);

@@ -1,0 +1,176 @@
+import {expect} from 'chai';
+import type {Locker} from 'holdfast';
+import {LeaderElection} from 'holdfast/election';
+
+import {connecting} from '../../support/clients/clients.js';
+import {concurrentTests} from '../../support/concurrent-tests.js';
+import {Contender} from '../../support/contender.js';
+import {Deferred} from '../../support/deferred.js';
+import {at} from '../../support/nodes.js';
+import {startClusterGroup} from '../../support/servers/group.js';
+import {majorVersion} from '../../support/servers/major-version.js';
+import {slotOf} from '../../support/slot-of.js';
+import {until} from '../../support/until.js';
+import {Warnings} from '../../support/warning.js';
+import {needsShardChannels, PATIENCE_MS, SHARDED, ShardScene} from './support/shard-scene.js';
+
+const NAME = '{b}:job';
+
+type Feature = (locker: Locker, work: () => Promise<void>) => Promise<unknown>;
+
+/** Each feature under the name of the lock that it waits for. */
+const FEATURES: Readonly<Record<string, Feature>> = {
+  '{b}:lock': (locker, work) => locker.using('{b}:lock', work),
+  '{b}:one': (locker, work) => locker.using(['{b}:one', '{b}:two'], work),
+  '{b}:gpu:permits': (locker, work) => locker.semaphore('{b}:gpu', {permits: 1}).using(work),
+  '{b}:once': (locker, work) => locker.once('{b}:once', work),
+  '{b}:leader': (locker, work) => {
+    const campaign = new AbortController();
+    const lead = () => work().then(() => campaign.abort());
+    return new LeaderElection(locker, '{b}:leader').run(lead, {signal: campaign.signal});
+  },
+};
+
+/** Resolves when a locker of each library waits on a shard channel, behind a holder. */
+async function lineUpAllLibraries(scene: ShardScene) {
+  const held = await (await scene.locker()).acquire(NAME);
+  const lockers = await Promise.all(
+    connecting.map((library) => scene.locker({...SHARDED, library})),
+  );
+  const {order} = await scene.lineUp(NAME, lockers);
+  await scene.untilSharded(NAME, lockers.length);
+  return {
+    async expectOrderOfArrival() {
+      await held.release();
+      expect(await order).to.deep.equal([...lockers.keys()]);
+    },
+  };
+}
+
+async function moveSlot({admins}: ShardScene): Promise<void> {
+  const [from, to, slot] = [at(admins, 0), at(admins, 1), slotOf(NAME)];
+  const [fromId, toId] = [await from.cluster('MYID'), await to.cluster('MYID')];
+  await to.cluster('SETSLOT', slot, 'IMPORTING', fromId);
+  await from.cluster('SETSLOT', slot, 'MIGRATING', toId);
+  const keys = await from.cluster('GETKEYSINSLOT', slot, 100);
+  await from.call('MIGRATE', '127.0.0.1', Number(to.options.port), '', 0, 5000, 'KEYS', ...keys);
+  for (const server of [to, from]) await server.cluster('SETSLOT', slot, 'NODE', toId);
+}
+
+describe('with `shardedNotifications`', () => {
+  needsShardChannels();
+
+  describe('steady waiters cause no broadcast', () => {
+    const together = concurrentTests();
+
+    for (const library of connecting) {
+      together(`for locks, semaphores, elections and \`once\`, with ${library.name}`, async () => {
+        await using scene = await ShardScene.start();
+        const holder = await scene.locker({...SHARDED, library});
+        const waiter = await scene.locker({...SHARDED, library});
+        // The holder waits too, or else it would check its subscription with a broadcast.
+        await waiter.acquire(NAME);
+        holder.acquire(NAME).catch(() => {});
+        const end = new Deferred<void>();
+        const calls: Promise<unknown>[] = [];
+        for (const [name, use] of Object.entries(FEATURES)) {
+          calls.push(use(holder, () => end.promise));
+          await until(async () => (await scene.master.exists(`lock:${name}`)) === 1);
+          calls.push(use(waiter, async () => {}));
+        }
+        for (const name of [NAME, ...Object.keys(FEATURES)]) await scene.untilSharded(name, 1);
+
+        await scene.master.config('RESETSTAT');
+        // Each locker checks its shard channel twice, in place of its ordinary subscription.
+        await until(async () => Number((await scene.commandCounts())['spublish']) >= 4);
+        end.resolve();
+        await Promise.all(calls);
+
+        const counts = await scene.commandCounts();
+        expect(counts).not.to.have.property('publish');
+        expect(counts['spublish']).to.be.at.least(4 + Object.keys(FEATURES).length);
+      });
+    }
+  });
+
+  describe('a release', () => {
+    const together = concurrentTests();
+
+    together('passes a killed waiter over at once', async () => {
+      await using scene = await ShardScene.start();
+      const held = await (await scene.locker()).acquire(NAME);
+      const urls = scene.place.addresses.map(({host, port}) => `redis://${host}:${port}`);
+      using killed = new Contender({place: {kind: 'cluster', urls}, name: NAME, ...SHARDED});
+      await scene.untilSharded(NAME, 1);
+      await killed.kill('SIGKILL');
+      await until(async () => String(await scene.master.call('PUBSUB', 'SHARDCHANNELS')) === '');
+      expect(await scene.master.hlen(`lock:${NAME}:queue`)).to.equal(1);
+
+      await held.release();
+
+      expect(await scene.master.exists(`lock:${NAME}`)).to.equal(0);
+    });
+
+    together('keeps the order of waiters whose connections were closed', async () => {
+      await using scene = await ShardScene.start();
+      const line = await lineUpAllLibraries(scene);
+      await scene.master.config('RESETSTAT');
+
+      await scene.master.client('KILL', 'TYPE', 'PUBSUB');
+      await scene.untilSharded(NAME, 0);
+
+      // Otherwise each waiter would have needed a check to notice.
+      expect((await scene.commandCounts())['spublish'] ?? 0).to.be.below(connecting.length);
+      await line.expectOrderOfArrival();
+    });
+
+    together('keeps the order of waiters that listen on a former master', async () => {
+      await using group = await startClusterGroup(1);
+      await using scene = new ShardScene(group.place, [group.master]);
+      const line = await lineUpAllLibraries(scene);
+
+      await group.handOver(at(group.replicas, 0));
+
+      await line.expectOrderOfArrival();
+    });
+
+    together('finds the waiters on the master to which their slot has moved', async () => {
+      await using scene = await ShardScene.start();
+      const line = await lineUpAllLibraries(scene);
+      const target = at(scene.admins, 1);
+
+      await moveSlot(scene);
+
+      await until(async () => {
+        const channels = (await target.call('PUBSUB', 'SHARDCHANNELS')) as string[];
+        return channels.length === connecting.length;
+      }, PATIENCE_MS);
+      await line.expectOrderOfArrival();
+    });
+  });
+});
+
+describe('on Redis 6.2, or for a user without shard channels', () => {
+  it('`shardedNotifications` warns once, and its waiters are notified by a broadcast', async () => {
+    using warnings = new Warnings('HOLDFAST_CLIENT');
+    await using scene = await ShardScene.start();
+    if ((await majorVersion(scene.master)) >= 7) {
+      await scene.master.acl('SETUSER', 'default', '-spublish', '-ssubscribe', '-sunsubscribe');
+    }
+    const held = await (await scene.locker()).acquire(NAME);
+    const {order} = await scene.lineUp(NAME, [
+      await scene.locker(SHARDED),
+      await scene.locker(SHARDED),
+    ]);
+    await until(() => warnings.messages.length > 0, PATIENCE_MS);
+
+    await scene.master.config('RESETSTAT');
+    await held.release();
+
+    expect(await order).to.deep.equal([0, 1]);
+    expect((await scene.commandCounts())['publish']).to.be.at.least(2);
+    expect(await scene.master.acl('LOG')).to.deep.equal([]);
+    expect(warnings.messages).to.have.lengthOf(1);
+    expect(warnings.messages[0]).to.include('+spublish +ssubscribe +sunsubscribe');
+  });
+});
