@@ -14,7 +14,7 @@ interface Results {
 }
 
 describe('the benchmarks', function () {
-  this.timeout(120_000);
+  this.timeout(240_000);
 
   let folder = '';
   beforeEach(async () => {

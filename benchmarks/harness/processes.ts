@@ -4,6 +4,7 @@ import {once} from 'node:events';
 import {fileURLToPath} from 'node:url';
 
 import type {RedisServer} from '../../test/support/servers/redis-server.js';
+import {startCluster} from '../../test/support/servers/start-cluster.js';
 import {startRedisNodes} from '../../test/support/servers/start-redis-nodes.js';
 import {libraryOf, type Subject} from './subjects.js';
 import type {Request, Worker} from '../workers/worker.js';
@@ -11,6 +12,9 @@ import type {Request, Worker} from '../workers/worker.js';
 const PROGRAM = fileURLToPath(new URL('../workers/worker.js', import.meta.url));
 const LIMIT_MS = 60_000;
 const LOCKS_IN_TURN = 256;
+
+/** The default of Redis for `cluster-node-timeout`. */
+const DEFAULT_NODE_TIMEOUT_MS = 15_000;
 
 /** The subjects that acquire a lock with a plain `SET`. All others use a script. */
 const SENDS_SET = new Set(['by hand', 'redis-semaphore', 'redlock-universal']);
@@ -64,12 +68,31 @@ export class Workers<Key> extends Map<Key, WorkerProcess> implements Disposable 
 
 type Some<T> = readonly [T, ...T[]];
 
+/** Adds up the numbers that the first group of a pattern matches. */
+function sumIn(text: string, pattern: string): number {
+  const matches = text.matchAll(new RegExp(pattern, 'gm'));
+  return [...matches].reduce((sum, [, value]) => sum + Number(value), 0);
+}
+
 /** Redis servers to measure on. */
 export class Servers implements AsyncDisposable {
   readonly #clients: Some<Redis>;
 
   static async start(count: number): Promise<Servers> {
     return new Servers((await startRedisNodes(count)) as [RedisServer]);
+  }
+
+  /** Starts a Cluster whose masters have equal ranges of slots, and no replicas. */
+  static async startCluster(masters: number): Promise<Servers> {
+    const {nodes} = await startCluster([], masters);
+    const servers = new Servers(nodes as Some<RedisServer>);
+    // A short timeout causes many pings, but with a long one, 12 masters can take 20 s to meet.
+    await Promise.all(
+      servers.#clients.map((client) =>
+        client.config('SET', 'cluster-node-timeout', DEFAULT_NODE_TIMEOUT_MS),
+      ),
+    );
+    return servers;
   }
 
   private constructor(readonly nodes: Some<RedisServer>) {
@@ -95,6 +118,21 @@ export class Servers implements AsyncDisposable {
   /** How many scripts and messages the servers have been sent. */
   commands(): Promise<number> {
     return this.#sum('commandstats', String.raw`^cmdstat_(?:evalsha|eval|publish):calls=(\d+)`);
+  }
+
+  /** How many messages of pub/sub the servers of a Cluster have sent to each other. */
+  async forwardedMessages(): Promise<number> {
+    const infos = await Promise.all(this.#clients.map((client) => client.cluster('INFO')));
+    return sumIn(
+      infos.join('\n'),
+      String.raw`^cluster_stats_messages_publish(?:shard)?_sent:(\d+)`,
+    );
+  }
+
+  /** How many connections the subjects have open. */
+  async connections(): Promise<number> {
+    const all = await this.#sum('clients', String.raw`^connected_clients:(\d+)`);
+    return all - this.#clients.length;
   }
 
   /** Deletes all keys. */
@@ -153,8 +191,7 @@ export class Servers implements AsyncDisposable {
   }
 
   async #sum(section: string, pattern: string): Promise<number> {
-    const matches = (await this.info(section)).matchAll(new RegExp(pattern, 'gm'));
-    return [...matches].reduce((sum, [, value]) => sum + Number(value), 0);
+    return sumIn(await this.info(section), pattern);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -14,6 +14,11 @@ export interface Row {
   readonly isAboutRateLimits?: boolean;
   /** Whether the pages also show each rate with the peers' default clients. @defaultValue false */
   readonly showsDefaultClients?: boolean;
+  /**
+   * The subjects in the columns of the row's own table. That table fills the part of
+   * docs/comparison.md that is named like the row. @defaultValue the row shares a table with others
+   */
+  readonly ownTable?: readonly string[];
   /** What docs/comparison.md says about the settings of this row, in whole sentences. */
   readonly method?: string;
   measure(run: Run): Promise<unknown>;

@@ -1,5 +1,5 @@
 import type * as Holdfast from 'holdfast';
-import type {Redis} from 'ioredis';
+import {Redis, type Cluster} from 'ioredis';
 import {randomUUID} from 'node:crypto';
 import {EventEmitter, once} from 'node:events';
 import {createRequire} from 'node:module';
@@ -17,6 +17,8 @@ export interface Subject {
   readonly enableAutoPipelining?: boolean;
   /** Whether each free lock is taken with `using`, and not with `acquire` and `release`. */
   readonly withUsing?: boolean;
+  /** Only holdfast has this option. */
+  readonly shardedNotifications?: boolean;
 }
 
 export const libraryOf = (subjectName: string): string => subjectName.replace(/, .*/, '');
@@ -64,6 +66,8 @@ export interface Held {
   release(): Promise<unknown>;
 }
 
+type Client = Redis | Cluster;
+
 type Work = () => Promise<void>;
 
 export interface Locks {
@@ -75,7 +79,7 @@ export interface Locks {
 }
 
 type Open = (
-  clients: readonly Redis[],
+  clients: readonly Client[],
   settings: Settings,
   pollMs: number,
 ) => Locks | Promise<Locks>;
@@ -93,7 +97,7 @@ export const hasSemaphores = ({name}: Subject): boolean =>
   !PEERS_WITHOUT_SEMAPHORES.has(libraryOf(name));
 
 /** The default of redis-semaphore. The other peers would poll only every 100 or 200 ms. */
-const POLL_MS = 10;
+export const POLL_MS = 10;
 
 /** holdfast renews a lock after a third of its TTL. Peers with such a setting do the same. */
 const renewAfterMs = (ttlMs: number): number => Math.floor(ttlMs / 3);
@@ -124,8 +128,8 @@ const LEAVE_AND_WAKE = `
 
 /** Resolves as soon as a majority has granted a request, as redlock and holdfast do. */
 function majority(
-  clients: readonly Redis[],
-  send: (client: Redis) => Promise<unknown>,
+  clients: readonly Client[],
+  send: (client: Client) => Promise<unknown>,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     let granted = 0;
@@ -227,7 +231,7 @@ const kinds: Readonly<Record<string, Open>> = {
    * lock. It is as fair as holdfast, but has no TTL, no fencing token and no timeout.
    */
   async 'bare queue'([client]) {
-    if (client === undefined) throw new Error('Expected a client');
+    if (!(client instanceof Redis)) throw new Error('Expected a client of one server');
     const sha1 = String(await client.script('LOAD', LEAVE_AND_WAKE));
     const id = randomUUID();
     let wake: (() => void) | undefined;
@@ -245,7 +249,7 @@ const kinds: Readonly<Record<string, Open>> = {
 
   /** The baseline for a wake-up: the second caller waits for a message, and takes no lock. */
   'pub/sub'([client], {ttlMs}) {
-    if (client === undefined) throw new Error('Expected a client');
+    if (!(client instanceof Redis)) throw new Error('Expected a client of one server');
     const subscriber = client.duplicate();
     const messages = new EventEmitter();
     subscriber.on('message', (channel: string) => messages.emit(channel));
@@ -268,7 +272,7 @@ const kinds: Readonly<Record<string, Open>> = {
       using(names: string[], ttlMs: number, work: Work): Promise<void>;
     }
     const {default: Class} = packages('redlock') as {
-      default: new (clients: readonly Redis[], settings: object) => Redlock;
+      default: new (clients: readonly Client[], settings: object) => Redlock;
     };
     const redlock = new Class(clients, {
       retryCount: timeoutMs / pollMs,
@@ -290,7 +294,7 @@ const kinds: Readonly<Record<string, Open>> = {
       using(work: Work): Promise<void>;
     }
     const {IoredisAdapter, createLock, createRedlock} = packages('redlock-universal') as {
-      IoredisAdapter: new (client: Redis, options: object) => object;
+      IoredisAdapter: new (client: Client, options: object) => object;
       createLock: (config: object) => UniversalLock;
       createRedlock: (config: object) => UniversalLock;
     };
@@ -359,11 +363,17 @@ const kinds: Readonly<Record<string, Open>> = {
 
 async function openCheckout(
   subject: Subject,
-  clients: readonly Redis[],
+  clients: readonly Client[],
   {ttlMs, timeoutMs, confirmRelease, permits, replicas}: Settings,
 ): Promise<Locks> {
   const {Locker} = (await import(entryOf(subject))) as typeof Holdfast;
-  const options = {ttlMs, timeoutMs, ...(replicas !== undefined && {replicas})};
+  const {shardedNotifications} = subject;
+  const options = {
+    ttlMs,
+    timeoutMs,
+    ...(replicas !== undefined && {replicas}),
+    ...(shardedNotifications !== undefined && {shardedNotifications}),
+  };
   if (permits !== undefined) {
     const locks = new Locker(clients, options);
     return {acquire: (name) => locks.semaphore(name, {permits}).acquire()};
@@ -381,7 +391,7 @@ async function openCheckout(
 /** Makes a subject ready for use. */
 export async function open(
   subject: Subject,
-  clients: readonly Redis[],
+  clients: readonly Client[],
   settings: Settings,
 ): Promise<Locks> {
   if (subject.checkout !== undefined) return openCheckout(subject, clients, settings);

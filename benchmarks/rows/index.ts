@@ -7,6 +7,7 @@ import {rolldown} from 'rolldown';
 import {startReplicated} from '../../test/support/servers/start-replicated.js';
 import {contendedRows} from './contended.js';
 import {median, nowMs, type Goal, type Line} from '../harness/figures.js';
+import {growth} from './growth.js';
 import {overload, waitingProcesses} from './load.js';
 import {ordinaryChecks, ordinaryLocks} from './ordinary.js';
 import {Servers, WorkerProcess, Workers} from '../harness/processes.js';
@@ -146,6 +147,8 @@ export const rows: Readonly<Record<string, Row>> = {
   },
 
   ...contendedRows,
+
+  growth,
 
   waiters: {
     title: '1000 callers of one process wait, until all are served',

@@ -1,5 +1,5 @@
 // A process that uses locks for a benchmark. processes.ts calls the methods of `Worker` by message.
-import {Redis, type RedisOptions} from 'ioredis';
+import {Cluster, Redis, type RedisOptions} from 'ioredis';
 import {setTimeout as delay} from 'node:timers/promises';
 
 import {nowMs, percentile} from '../harness/figures.js';
@@ -16,6 +16,8 @@ import {
 
 export interface Setup {
   readonly urls: readonly string[];
+  /** Whether the servers form one Cluster. @defaultValue they are independent */
+  readonly isCluster?: boolean;
   readonly settings?: Partial<Settings>;
   readonly client?: Omit<RedisOptions, 'replyMapping'>;
 }
@@ -28,8 +30,13 @@ export interface Amount {
 }
 
 export interface Contention {
+  /** The names of the locks. @defaultValue one lock */
+  readonly names?: readonly string[];
+  /** How many tasks want each lock. */
   readonly tasks: number;
   readonly holdMs: number;
+  /** How long a task waits after a release, before it asks again. @defaultValue 0 */
+  readonly pauseMs?: number;
   readonly startAtMs: number;
   /** For how long the tasks compete before their sections and waits count. */
   readonly leadInMs: number;
@@ -38,6 +45,7 @@ export interface Contention {
 
 /** The time for which a task has held a lock, on the clock of `nowMs`. */
 export interface Section {
+  readonly name: string;
   readonly fromMs: number;
   readonly toMs: number;
 }
@@ -88,10 +96,12 @@ class Client extends Redis {
 
 async function connect(
   subject: Subject,
-  {urls, client = {}, settings = {}}: Setup,
+  {urls, isCluster = false, client = {}, settings = {}}: Setup,
 ): Promise<Locks> {
   const {enableAutoPipelining = false} = subject;
-  const clients = urls.map((url) => new Client(url, {...client, enableAutoPipelining}));
+  const clients = isCluster
+    ? [new Cluster([...urls], {redisOptions: client, enableAutoPipelining})]
+    : urls.map((url) => new Client(url, {...client, enableAutoPipelining}));
   for (const each of clients) each.on('error', () => {});
   await Promise.all(clients.map((each) => new Promise<void>((done) => each.once('ready', done))));
   return open(subject, clients, {ttlMs: 10_000, timeoutMs: 60_000, keepAlive: false, ...settings});
@@ -232,10 +242,18 @@ export class Worker {
     return {us, perSecond: 1e6 / us, acquireP99Ms: percentile(acquireMs, 0.99)};
   }
 
-  /** Lets many tasks share one lock. */
+  /** Lets many tasks share one lock, or each of several. */
   async contend(
     subject: Subject,
-    {tasks, holdMs, startAtMs, leadInMs, forMs}: Contention,
+    {
+      names = [`${subject.name}:shared`],
+      tasks,
+      holdMs,
+      pauseMs = 0,
+      startAtMs,
+      leadInMs,
+      forMs,
+    }: Contention,
   ): Promise<{sections: readonly Section[]; waitsMs: readonly number[]; acquired: number}> {
     const locks = this.#of(subject);
     const countFromMs = startAtMs + leadInMs;
@@ -243,21 +261,22 @@ export class Worker {
     let acquired = 0;
     const waitsMs: number[] = [];
     const sections: Section[] = [];
-    const task = async (): Promise<void> => {
+    const task = async (name: string): Promise<void> => {
       while (nowMs() < endAtMs) {
         const askedAt = nowMs();
-        const lock = await locks.acquire(`${subject.name}:shared`);
+        const lock = await locks.acquire(name);
         const fromMs = nowMs();
         acquired += 1;
         if (fromMs >= countFromMs) waitsMs.push(fromMs - Math.max(askedAt, countFromMs));
         if (fromMs < endAtMs) await delay(holdMs);
         const toMs = nowMs();
-        if (toMs >= countFromMs && toMs < endAtMs) sections.push({fromMs, toMs});
+        if (toMs >= countFromMs && toMs < endAtMs) sections.push({name, fromMs, toMs});
         await lock.release();
+        if (pauseMs > 0) await delay(pauseMs);
       }
     };
     await delay(startAtMs - nowMs());
-    await Promise.all(Array.from({length: tasks}, task));
+    await Promise.all(names.flatMap((name) => Array.from({length: tasks}, () => task(name))));
     return {sections, waitsMs, acquired};
   }
 
