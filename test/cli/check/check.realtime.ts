@@ -129,6 +129,22 @@ describe('`holdfast check`', () => {
       expect(result.textOf('slots')).to.include('2 hash slots');
     });
 
+    together('examines a replica of a Cluster that has never been filled', async () => {
+      await using cluster = await startCluster([...SAFE, ...PATIENT_CLUSTER], 1);
+      const unsafe =
+        '--cluster-enabled yes --appendfsync no --masteruser nobody --masterauth wrong';
+      await using replica = await startSafe(...unsafe.split(' '));
+      const master = at(cluster.nodes, 0);
+      const id = String(await call(master, 'CLUSTER', 'MYID'));
+      await call(master, 'CLUSTER', 'MEET', replica.host, `${replica.port}`);
+      await until(async () => (await call(replica, 'CLUSTER', 'REPLICATE', id)) === 'OK');
+      await until(async () => String(await call(master, 'CLUSTER', 'NODES')).includes('slave'));
+
+      const result = await check(master.url, ['--cluster']);
+
+      expect(result.levels).to.include({persistence: 'warning'});
+    });
+
     together('finds a slot that only its former master knows to be unassigned', async () => {
       await using cluster = await startCluster(
         [...PATIENT_CLUSTER, '--cluster-require-full-coverage', 'no'],

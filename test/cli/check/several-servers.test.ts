@@ -55,6 +55,16 @@ describe('`holdfast check` on independent nodes', () => {
     expect(levels).to.include({independence: 'error'});
   });
 
+  it('does not vouch for a writable replica', async () => {
+    await using master = await startSafe();
+    await using replica = await startReplicaOf(master, '--replica-read-only', 'no');
+    await haveReplicated(master, 1);
+
+    const {levels} = await check(replica.url);
+
+    expect(levels).to.include({role: 'error'}).and.not.have.any.keys('locks', 'exclusion');
+  });
+
   it('finds a node that refuses the password', async () => {
     const wrong = at(servers, 0).url.replace('//', '//nobody:wrong@');
 
@@ -145,6 +155,18 @@ describe('`holdfast check` with Sentinel', () => {
     expect(Object.values(result.levels)).to.not.include('ok');
   });
 
+  it('calls nothing ok if the sentinel does not list the master', async () => {
+    await using master = await startSafe();
+    await using sentinel = await startSentinelOf(master);
+    using front = await startForwarder([sentinel], {
+      request: (data) => data.replaceAll('MASTERS', 'REFUSED'),
+    });
+
+    const {levels} = await check(sentinelUrl(front));
+
+    expect(levels).to.include({announcements: 'warning', reach: 'unknown'});
+  });
+
   it('finds sentinels that name different masters', async () => {
     await using one = await startSafe();
     await using other = await startSafe();
@@ -228,6 +250,14 @@ describe('`holdfast check` on a Cluster', () => {
     });
 
     expect((await check(seed.url, ['--cluster'])).alarms).to.deep.equal([]);
+  });
+
+  it('does not trust what answers at the address of a failed master', async () => {
+    using seed = await startForwarder([at(cluster.nodes, 0)], {
+      reply: (data) => data.replaceAll(' master - ', ' fail,, - '),
+    });
+
+    expect((await check(seed.url, ['--cluster'])).alarms).to.deep.equal(['reach']);
   });
 
   it('finds a server of the Cluster behind a plain URL', async () => {

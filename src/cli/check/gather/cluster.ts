@@ -2,17 +2,18 @@
 
 import slotOf from 'cluster-key-slot';
 
+import {parseAddress} from '../../../redis/clients/shared/address.js';
 import type {Connection} from '../../redis/connection.js';
-import {textOf, type Endpoint, type RedisUrl} from '../../redis/url.js';
+import {textOf, type RedisUrl} from '../../redis/url.js';
 import type {ClusterFacts} from '../facts.js';
-import {ask, type Visits} from './visits.js';
+import {ask, type Member, type Visits} from './visits.js';
 
 /** Some hash slots, with their master and its replicas. */
 export interface SlotRange {
   readonly first: number;
   readonly last: number;
-  readonly master: Endpoint;
-  readonly replicas: readonly Endpoint[];
+  readonly master: Member;
+  readonly replicas: readonly Member[];
   /** The ids of these servers. */
   readonly ids: readonly string[];
 }
@@ -25,7 +26,7 @@ const SLOTS = 16_384;
 interface ListedServer {
   readonly id: string;
   readonly address: string;
-  readonly hasFailed: boolean;
+  readonly flags: readonly string[];
 }
 
 /** What one server says about its Cluster. */
@@ -38,6 +39,8 @@ interface View {
 interface Cluster {
   /** Undefined if no server has told its slots. */
   readonly facts: ClusterFacts | undefined;
+  /** The masters and the replicas, some of them several times. */
+  readonly members: readonly Member[];
   readonly ranges: readonly SlotRange[];
 }
 
@@ -47,13 +50,19 @@ export async function readCluster(visits: Visits, url: RedisUrl): Promise<Cluste
   // A server that was removed from its Cluster knows no slots, and grants no locks.
   const views = all.filter(({ranges}) => ranges.length > 0);
   const ranges = views.flatMap((view) => view.ranges);
-  // A server that any view names for its slots gets a visit, which shows whether it has failed.
-  const inUse = new Set(ranges.flatMap(({ids}) => ids));
-  for (const {id, address, hasFailed} of views.flatMap(({listed}) => listed)) {
-    if (hasFailed && !inUse.has(id))
+  const members = ranges.flatMap(({master, replicas}) => [master].concat(replicas));
+  // The ranges include failed masters, but lack the replicas that have failed or are still empty.
+  const inRanges = new Set(ranges.flatMap(({ids}) => ids));
+  for (const {id, address, flags} of views.flatMap(({listed}) => listed)) {
+    // With `fail?`, only one server suspects a failure, so clients go on using the ranges.
+    const isSuspect = flags.includes('fail?') || flags.includes('noaddr');
+    if (flags.includes('fail') || (isSuspect && !inRanges.has(id))) {
       visits.leaveOut(address, 'the Cluster lists this server as failed');
+    } else if (flags.includes('slave') && !inRanges.has(id)) {
+      members.push(parseAddress(address));
+    }
   }
-  return {facts: all.length > 0 ? factsOf(views) : undefined, ranges};
+  return {facts: all.length > 0 ? factsOf(views) : undefined, ranges, members};
 }
 
 function factsOf(views: readonly View[]): ClusterFacts {
@@ -72,14 +81,13 @@ const idsIn = ({ranges, listed}: View): ReadonlySet<string> =>
 
 async function readView(connection: Connection, url: RedisUrl): Promise<View> {
   const ranges = await readSlots(connection, url);
-  // Each line begins like `07c3… 10.0.0.1:6379@16379 slave,fail`. Without other masters that agree,
-  // the flag stays `fail?`.
+  // Each line begins like `07c3… 10.0.0.1:6379@16379 slave,fail`.
   const list = String(await ask(connection, 'CLUSTER', 'NODES').catch(() => ''));
   const lines = list.matchAll(/^(\w+) ([^\s@]+)(?:@\S*)? (\S+)/gm);
   const listed = Array.from(lines, ([, id = '', address = '', flags = '']) => ({
     id,
     address,
-    hasFailed: /\bfail\b/.test(flags),
+    flags: flags.split(','),
   }));
   return {ranges, listed};
 }
@@ -89,11 +97,11 @@ async function readSlots(
   connection: Connection,
   {hosts, serverName}: RedisUrl,
 ): Promise<SlotRange[]> {
-  const endpointOf = (server: unknown): Endpoint => {
+  const endpointOf = (server: unknown): Member => {
     const [host, port] = listOf(server);
+    if (typeof host === 'string' && host !== '') return {host, port: Number(port)};
     // A server without a host is on the host that has replied.
-    const isNamed = typeof host === 'string' && host !== '';
-    return {host: isNamed ? host : (serverName ?? hosts[0]?.host ?? ''), port: Number(port)};
+    return {host: hosts[0]?.host ?? '', port: Number(port), ...(serverName && {serverName})};
   };
   return listOf(await ask(connection, 'CLUSTER', 'SLOTS')).map((range) => {
     const [first, last, master, ...replicas] = listOf(range);

@@ -104,9 +104,8 @@ class Examination {
       this.#sentinels = sentinels;
       this.#servers.push(...(await visits.toMembers(url, members, readServer)));
     } else if (url.isCluster) {
-      const {facts, ranges} = await readCluster(visits, url);
+      const {facts, ranges, members} = await readCluster(visits, url);
       this.#cluster = facts;
-      const members = ranges.flatMap(({master, replicas}) => [master].concat(replicas));
       this.#otherNames = namesOnMasters(
         ranges,
         url.keyPrefix + this.#settings.keyPrefix,

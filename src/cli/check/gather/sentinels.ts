@@ -44,6 +44,9 @@ export async function readSentinels(visits: Visits, url: RedisUrl, name: string)
   for (const address of addressesThatAreDown(all)) {
     visits.leaveOut(address, 'the sentinels list this server as down');
   }
+  if (all.every(({master}) => master === undefined)) {
+    visits.leaveOut('the master', 'no sentinel has listed this server');
+  }
   return {sentinels: all.map((answers) => factsOf(answers)), members: members.map(endpointOf)};
 }
 

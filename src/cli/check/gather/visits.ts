@@ -14,6 +14,9 @@ import {textOf, type Endpoint, type RedisUrl} from '../../redis/url.js';
 
 export type Visitor<T> = (connection: Connection, url: RedisUrl) => Promise<T>;
 
+/** The address of one server, and the name in its certificate if that is not its host. */
+export type Member = Endpoint & Pick<RedisUrl, 'serverName'>;
+
 /** How long the check waits for the reply to one command. */
 export const REPLY_WITHIN_MS = 3000;
 
@@ -66,7 +69,7 @@ export class Visits {
   }
 
   /** Visits each of these servers once, with the login and the TLS of the URL. */
-  toMembers<T>(url: RedisUrl, members: readonly Endpoint[], visitor: Visitor<T>): Promise<T[]> {
+  toMembers<T>(url: RedisUrl, members: readonly Member[], visitor: Visitor<T>): Promise<T[]> {
     return this.#visitAll(directUrls(url, members), visitor);
   }
 
@@ -105,8 +108,8 @@ export function reasonOf({address}: RedisUrl, error: unknown): string {
 async function entrancesOf(url: RedisUrl): Promise<readonly RedisUrl[]> {
   const ofHosts = url.hosts.map(async ({host, port}) => {
     const addresses = await addressesOf(host, url.family);
-    const endpoints = addresses.map((address) => ({host: address, port}));
-    return directUrls({...url, serverName: host}, endpoints);
+    const endpoints = addresses.map((address) => ({host: address, port, serverName: host}));
+    return directUrls(url, endpoints);
   });
   const entrances = (await Promise.all(ofHosts)).flat();
   return entrances.length > 1 ? entrances : [url];
@@ -122,8 +125,13 @@ async function addressesOf(host: string, family: number): Promise<readonly strin
 }
 
 /** Returns a URL for each different endpoint, which leads to only that server. */
-function directUrls(url: RedisUrl, endpoints: readonly Endpoint[]): readonly RedisUrl[] {
+function directUrls(url: RedisUrl, endpoints: readonly Member[]): readonly RedisUrl[] {
   const byAddress = new Map(endpoints.map((endpoint) => [textOf(endpoint), endpoint]));
   const plain = {...url, master: undefined, isCluster: false};
-  return Array.from(byAddress, ([address, endpoint]) => ({...plain, address, hosts: [endpoint]}));
+  return Array.from(byAddress, ([address, {host, port, ...forTls}]) => ({
+    ...plain,
+    ...forTls,
+    address,
+    hosts: [{host, port}],
+  }));
 }

@@ -3,12 +3,17 @@
 import {isPermanent, isWrongUrl} from '../../redis/connect.js';
 import {isOneServer} from '../../redis/connection.js';
 import {hintFor, withCommandLineAdvice} from '../../redis/hints.js';
-import {FOR_LOCKS, type SentinelFacts} from '../facts.js';
+import {FOR_LOCKS, type NodeFacts, type SentinelFacts} from '../facts.js';
 import {ok, type NodeRule} from './rule.js';
+
+/** Whether `role` reports an error. Whatever the trial has passed there, it has passed by luck. */
+const hasWrongRole = ({url, servers}: NodeFacts): boolean =>
+  isOneServer(url) && servers.some(({role, isInCluster}) => role === 'replica' || isInCluster);
 
 export const locks: NodeRule = {
   id: 'locks',
-  judgeNode({url, trial, servers, unreached}) {
+  judgeNode(node) {
+    const {url, trial, unreached} = node;
     const refusal = unreached.find((reason) => isPermanent(reason) || isWrongUrl(reason));
     if (trial === undefined && refusal !== undefined) {
       return {
@@ -21,9 +26,7 @@ export const locks: NodeRule = {
     // The trial ends early at a second holder, which `exclusion` reports.
     if (trial === undefined || trial.isExclusive === false) return undefined;
     if (trial.failure === undefined) {
-      // `role` reports such a server, and the trial has passed only by luck.
-      const hasWrongRole = servers.some(({role, isInCluster}) => role === 'replica' || isInCluster);
-      if (isOneServer(url) && hasWrongRole) return undefined;
+      if (hasWrongRole(node)) return undefined;
       return ok('Acquiring, extending, waiting, releasing and fencing tokens work');
     }
     return {
@@ -37,7 +40,8 @@ export const locks: NodeRule = {
 
 export const exclusion: NodeRule = {
   id: 'exclusion',
-  judgeNode({trial, sentinels, cluster}) {
+  judgeNode(node) {
+    const {trial, sentinels, cluster} = node;
     if (trial === undefined) return undefined;
     const masters = differentMastersOf(sentinels);
     if (masters.length > 1) {
@@ -62,6 +66,7 @@ export const exclusion: NodeRule = {
         cure: 'Mend the other findings, and check again',
       };
     }
+    if (trial.isExclusive && hasWrongRole(node)) return undefined;
     if (trial.isExclusive) return ok('Each connection that tried a held lock was refused');
     return {
       level: 'error',
@@ -106,8 +111,10 @@ export const permissions: NodeRule = {
 
 export const features: NodeRule = {
   id: 'features',
-  judgeNode({trial}) {
-    if (trial === undefined || trial.brokenFeatures.length === 0) return undefined;
+  judgeNode(node) {
+    const {trial} = node;
+    if (trial === undefined || trial.brokenFeatures.length === 0 || hasWrongRole(node))
+      return undefined;
     return {
       level: 'note',
       message: 'Plain locks work, but some other features do not',
