@@ -31,6 +31,9 @@ const PAUSE_MS = 2 * POLL_MS;
 const TIMES = {leadInMs: 3500, forMs: 1500};
 const QUICK_TIMES = {leadInMs: 200, forMs: 200};
 
+/** Each server pings all others once in this time, which is half of `cluster-node-timeout`. */
+const IDLE_MS = 7500;
+
 type Figure = 'messages' | 'cpuUs' | 'connections' | 'perSecond' | 'handedOver' | 'opened';
 
 export const growth: Row = {
@@ -45,7 +48,8 @@ export const growth: Row = {
     ${TIMES.leadInMs / 1000} s and are then measured for ${TIMES.forMs / 1000} s. So the figures leave
     out the first second or so, in which holdfast broadcasts even with the option. A figure is the
     median of ${TURNS} runs. The pings between the servers and the CPU time of the idle Cluster do not
-    count. All servers share one machine, and have no replicas. With the option, a notification
+    count. The three Clusters share one machine, on which more servers cost every library more, so
+    compare the columns. There are no replicas. With the option, a notification
     would still go to each replica of its master.`,
   async measure(run) {
     await using small = await Servers.startCluster(3);
@@ -114,7 +118,7 @@ async function measureIdle(run: Run, servers: Servers): Promise<number> {
   const {forMs} = timesOf(run);
   // The servers have only just met, so they first get time to settle.
   const before = await readAt(nowMs() + forMs, servers);
-  const after = await readAt(before.atMs + forMs, servers);
+  const after = await readAt(before.atMs + (run.isQuick ? forMs : IDLE_MS), servers);
   return (after.cpuUs - before.cpuUs) / (after.atMs - before.atMs);
 }
 
