@@ -254,10 +254,14 @@ describe('`holdfast check` on a Cluster', () => {
 
   it('does not trust what answers at the address of a failed master', async () => {
     using seed = await startForwarder([at(cluster.nodes, 0)], {
-      reply: (data) => data.replaceAll(' master - ', ' fail,, - '),
+      // As with host names, this list has other addresses than the slots.
+      reply: (data) => data.replaceAll(/127\.0\.0\.1(\S+) master - /g, 'localhost$1 fail,, - '),
     });
 
-    expect((await check(seed.url, ['--cluster'])).alarms).to.deep.equal(['reach']);
+    const {alarms, findings} = await check(seed.url, ['--cluster']);
+
+    expect(alarms).to.deep.equal(['reach']);
+    expect(findings.find(({id}) => id === 'failover')?.servers).to.have.lengthOf(1);
   });
 
   it('finds a server of the Cluster behind a plain URL', async () => {

@@ -8,14 +8,18 @@ import {textOf, type RedisUrl} from '../../redis/url.js';
 import type {ClusterFacts} from '../facts.js';
 import {ask, type Member, type Visits} from './visits.js';
 
+interface Server {
+  /** The id in the Cluster, which is the same under each address of the server. */
+  readonly id: string | undefined;
+  readonly member: Member;
+}
+
 /** Some hash slots, with their master and its replicas. */
 export interface SlotRange {
   readonly first: number;
   readonly last: number;
-  readonly master: Member;
-  readonly replicas: readonly Member[];
-  /** The ids of these servers. */
-  readonly ids: readonly string[];
+  readonly master: Server;
+  readonly replicas: readonly Server[];
 }
 
 /** So many names reach even a master with a single slot, in all but 1 of 400 checks. */
@@ -23,9 +27,7 @@ const MAX_TRIED_NAMES = 100_000;
 
 const SLOTS = 16_384;
 
-interface ListedServer {
-  readonly id: string;
-  readonly address: string;
+interface ListedServer extends Server {
   readonly flags: readonly string[];
 }
 
@@ -50,20 +52,43 @@ export async function readCluster(visits: Visits, url: RedisUrl): Promise<Cluste
   // A server that was removed from its Cluster knows no slots, and grants no locks.
   const views = all.filter(({ranges}) => ranges.length > 0);
   const ranges = views.flatMap((view) => view.ranges);
-  const members = ranges.flatMap(({master, replicas}) => [master].concat(replicas));
-  // The ranges include failed masters, but lack the replicas that have failed or are still empty.
-  const inRanges = new Set(ranges.flatMap(({ids}) => ids));
-  for (const {id, address, flags} of views.flatMap(({listed}) => listed)) {
-    // With `fail?`, only one server suspects a failure, so clients go on using the ranges.
-    const isSuspect = flags.includes('fail?') || flags.includes('noaddr');
-    if (flags.includes('fail') || (isSuspect && !inRanges.has(id))) {
-      visits.leaveOut(address, 'the Cluster lists this server as failed');
-    } else if (flags.includes('slave') && !inRanges.has(id)) {
-      members.push(parseAddress(address));
-    }
-  }
+  const members = membersOf(
+    ranges,
+    views.flatMap(({listed}) => listed),
+    visits,
+  );
   return {facts: all.length > 0 ? factsOf(views) : undefined, ranges, members};
 }
+
+/** Returns the servers to visit, and notes the failed servers as left out. */
+function membersOf(
+  ranges: readonly SlotRange[],
+  listed: readonly ListedServer[],
+  visits: Visits,
+): readonly Member[] {
+  // The ranges include failed masters, but lack the replicas that have failed or are still empty.
+  const inRanges = ranges.flatMap(serversOf);
+  const idsInRanges = new Set(inRanges.map(({id}) => id));
+  const others = listed.filter(({id}) => !idsInRanges.has(id));
+  // With `fail?`, only one server suspects a failure, so clients go on using the ranges.
+  const failed = [
+    ...withFlag(listed, 'fail'),
+    ...withFlag(others, 'fail?'),
+    ...withFlag(others, 'noaddr'),
+  ];
+  for (const {member} of failed)
+    visits.leaveOut(textOf(member), 'the Cluster lists this server as failed');
+
+  const failedIds = new Set(failed.map(({id}) => id));
+  return [...inRanges, ...withFlag(others, 'slave')]
+    .filter(({id}) => !failedIds.has(id))
+    .map(({member}) => member);
+}
+
+const withFlag = (servers: readonly ListedServer[], flag: string): readonly ListedServer[] =>
+  servers.filter(({flags}) => flags.includes(flag));
+
+const serversOf = ({master, replicas}: SlotRange): readonly Server[] => [master, ...replicas];
 
 function factsOf(views: readonly View[]): ClusterFacts {
   const [first, ...others] = views.map(idsIn).filter(({size}) => size > 0);
@@ -77,18 +102,21 @@ function factsOf(views: readonly View[]): ClusterFacts {
 }
 
 const idsIn = ({ranges, listed}: View): ReadonlySet<string> =>
-  new Set([...ranges.flatMap(({ids}) => ids), ...listed.map(({id}) => id)]);
+  new Set([...ranges.flatMap(serversOf), ...listed].flatMap(({id}) => id ?? []));
 
 async function readView(connection: Connection, url: RedisUrl): Promise<View> {
   const ranges = await readSlots(connection, url);
-  // Each line begins like `07c3… 10.0.0.1:6379@16379 slave,fail`.
+  // Each line begins like `07c3… 10.0.0.1:6379@16379,host.example slave,fail`, or has no host name.
   const list = String(await ask(connection, 'CLUSTER', 'NODES').catch(() => ''));
-  const lines = list.matchAll(/^(\w+) ([^\s@]+)(?:@\S*)? (\S+)/gm);
-  const listed = Array.from(lines, ([, id = '', address = '', flags = '']) => ({
-    id,
-    address,
-    flags: flags.split(','),
-  }));
+  const lines = list.matchAll(/^(\w+) ([^\s@]+)(?:@(\S*))? (\S+)/gm);
+  const listed = Array.from(lines, ([, id, address = '', details = '', flags = '']) => {
+    const [, serverName] = details.split(',');
+    return {
+      id,
+      member: {...parseAddress(address), ...(serverName && {serverName})},
+      flags: flags.split(','),
+    };
+  });
   return {ranges, listed};
 }
 
@@ -97,22 +125,23 @@ async function readSlots(
   connection: Connection,
   {hosts, serverName}: RedisUrl,
 ): Promise<SlotRange[]> {
-  const endpointOf = (server: unknown): Member => {
-    const [host, port] = listOf(server);
-    if (typeof host === 'string' && host !== '') return {host, port: Number(port)};
-    // A server without a host is on the host that has replied.
-    return {host: hosts[0]?.host ?? '', port: Number(port), ...(serverName && {serverName})};
+  // A server without a host is on the host that has replied.
+  const sameHost = {host: hosts[0]?.host ?? '', ...(serverName && {serverName})};
+  const serverOf = (reply: unknown): Server => {
+    const [host, port, id] = listOf(reply);
+    const isNamed = typeof host === 'string' && host !== '';
+    return {
+      id: typeof id === 'string' ? id : undefined,
+      member: {...(isNamed ? {host} : sameHost), port: Number(port)},
+    };
   };
   return listOf(await ask(connection, 'CLUSTER', 'SLOTS')).map((range) => {
     const [first, last, master, ...replicas] = listOf(range);
     return {
       first: Number(first),
       last: Number(last),
-      master: endpointOf(master),
-      replicas: replicas.map(endpointOf),
-      ids: [master, ...replicas]
-        .map((server) => listOf(server)[2])
-        .filter((id) => typeof id === 'string'),
+      master: serverOf(master),
+      replicas: replicas.map(serverOf),
     };
   });
 }
@@ -124,7 +153,7 @@ function listOf(reply: unknown): readonly unknown[] {
 
 function mastersBySlot(ranges: readonly SlotRange[]): readonly (string | undefined)[] {
   const masters = Array.from<string | undefined>({length: SLOTS});
-  for (const {first, last, master} of ranges) masters.fill(textOf(master), first, last + 1);
+  for (const {first, last, master} of ranges) masters.fill(textOf(master.member), first, last + 1);
   return masters;
 }
 
