@@ -1,6 +1,7 @@
 import {expect} from 'chai';
-import type {Locker} from 'holdfast';
+import {Locker} from 'holdfast';
 import {LeaderElection} from 'holdfast/election';
+import {Cluster} from 'ioredis';
 
 import {connecting} from '../../support/clients/clients.js';
 import {concurrentTests} from '../../support/concurrent-tests.js';
@@ -81,7 +82,7 @@ describe('with `shardedNotifications`', () => {
         for (const name of [NAME, ...Object.keys(FEATURES)]) await scene.untilSharded(name, 1);
 
         await scene.master.config('RESETSTAT');
-        // Each locker checks its shard channel twice, in place of its ordinary subscription.
+        // Each locker checks its shard channel twice, and its ordinary subscription as often.
         await until(async () => Number((await scene.commandCounts())['spublish']) >= 4);
         end.resolve();
         await Promise.all(calls);
@@ -93,10 +94,10 @@ describe('with `shardedNotifications`', () => {
     }
   });
 
-  describe('a release', () => {
+  describe('after a trouble', () => {
     const together = concurrentTests();
 
-    together('passes a killed waiter over at once', async () => {
+    together('a release passes a killed waiter over at once', async () => {
       await using scene = await ShardScene.start();
       const held = await (await scene.locker()).acquire(NAME);
       const urls = scene.place.addresses.map(({host, port}) => `redis://${host}:${port}`);
@@ -111,7 +112,7 @@ describe('with `shardedNotifications`', () => {
       expect(await scene.master.exists(`lock:${NAME}`)).to.equal(0);
     });
 
-    together('keeps the order of waiters whose connections were closed', async () => {
+    together('waiters whose connections were closed keep their order', async () => {
       await using scene = await ShardScene.start();
       const line = await lineUpAllLibraries(scene);
       await scene.master.config('RESETSTAT');
@@ -124,7 +125,7 @@ describe('with `shardedNotifications`', () => {
       await line.expectOrderOfArrival();
     });
 
-    together('keeps the order of waiters that listen on a former master', async () => {
+    together('waiters that listen on a former master keep their order', async () => {
       await using group = await startClusterGroup(1);
       await using scene = new ShardScene(group.place, [group.master]);
       const line = await lineUpAllLibraries(scene);
@@ -134,7 +135,34 @@ describe('with `shardedNotifications`', () => {
       await line.expectOrderOfArrival();
     });
 
-    together('finds the waiters on the master to which their slot has moved', async () => {
+    together('an ordinary subscriber with an expired password is still replaced', async () => {
+      await using scene = await ShardScene.start();
+      const onAll = (command: string) =>
+        Promise.all(scene.admins.map((each) => each.call(...(command.split(' ') as [string]))));
+      await onAll('ACL SETUSER app on >old ~* &* +@all');
+      const seeds = scene.place.addresses.map(({host, port}) => ({host, port}));
+      const client = new Cluster(seeds, {redisOptions: {username: 'app', password: 'old'}});
+      using _ = {[Symbol.dispose]: () => client.disconnect()};
+      await (await scene.locker()).acquire(NAME);
+      await using locker = new Locker(
+        client.on('error', () => {}),
+        SHARDED,
+      );
+      locker.acquire(NAME, {timeoutMs: Infinity}).catch(() => {});
+      await scene.untilSharded(NAME, 1);
+      const ordinaryAddress = async () =>
+        / addr=(\S+).* ssub=0 .* user=app /.exec(
+          (await onAll('CLIENT LIST TYPE PUBSUB')).join(),
+        )?.[1];
+
+      Object.assign(client.options.redisOptions ?? {}, {password: 'new'});
+      await onAll('ACL SETUSER app >new <old');
+      expect(await onAll(`CLIENT KILL ADDR ${await ordinaryAddress()}`)).to.include(1);
+
+      await until(async () => (await ordinaryAddress()) !== undefined, PATIENCE_MS);
+    });
+
+    together('waiters listen on the master to which their slot has moved', async () => {
       await using scene = await ShardScene.start();
       const line = await lineUpAllLibraries(scene);
       const target = at(scene.admins, 1);

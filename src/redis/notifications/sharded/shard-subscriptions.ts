@@ -20,6 +20,7 @@ import type {AdaptedClient, Master} from '../../clients/client.js';
 import type {Node} from '../../node/node.js';
 import {RecentWaits} from './recent-waits.js';
 import {ShardSubscription} from './shard-subscription.js';
+import {SubscriberPing} from './subscriber-ping.js';
 
 /**
  * A subscription is dropped when it has been idle for this long. An ended subscription is always
@@ -63,6 +64,7 @@ export interface ShardSubscriptionsOptions {
 export class ShardSubscriptions {
   readonly #options: ShardSubscriptionsOptions;
   readonly #node: Node;
+  readonly #ping: SubscriberPing;
   readonly #takenMasters: Set<unknown>;
   readonly #byMaster = new Map<unknown, ShardSubscription>();
   readonly #waits = new RecentWaits();
@@ -87,14 +89,15 @@ export class ShardSubscriptions {
   private constructor(options: ShardSubscriptionsOptions, node: Node, client: AdaptedClient) {
     this.#options = options;
     this.#node = node;
+    this.#ping = new SubscriberPing(client, options.processId);
     this.#takenMasters = takenMasters.get(client) ?? new Set();
     takenMasters.set(client, this.#takenMasters);
   }
 
-  /** Whether a connection has lately passed a check. Every broadcast reaches that connection too. */
-  get isProven(): boolean {
-    for (const {isProven} of this.#byMaster.values()) if (isProven) return true;
-    return false;
+  /** Calls the `check` of the ordinary subscription, unless a ping can save its broadcast. */
+  pingOr(check: () => void): void {
+    if ([...this.#byMaster.values()].some(({isProven}) => isProven)) this.#ping.send(check);
+    else check();
   }
 
   /**
@@ -120,6 +123,7 @@ export class ShardSubscriptions {
   close(): void {
     for (const masterId of this.#byMaster.keys()) this.#drop(masterId);
     this.#waits.clear();
+    this.#ping.cancel();
   }
 
   #subscribeAt({id, openShardSubscriber}: Master, lockKey: string): void {

@@ -1,0 +1,52 @@
+// The usual check of the ordinary subscription is a broadcast. While a connection to a shard is
+// proven, every broadcast arrives on that connection too, so a ping takes the place of the check.
+// Without any check, the ordinary connection would be idle until a timeout or a firewall ends it,
+// and a subscriber that reconnects in vain would never be replaced.
+//
+// No client lets us send PING on its subscriber, so the ping subscribes to a channel that nobody uses.
+
+import {callBack, inBackground} from '../../../common/background.js';
+import {within} from '../../../common/within.js';
+import {channelOf} from '../../../protocol/notification.js';
+import type {RedisClient, Subscription} from '../../clients/client.js';
+
+/** A reply that takes longer costs only the usual check. */
+const REPLY_MS = 1000;
+
+export class SubscriberPing {
+  readonly #client: RedisClient;
+  readonly #channel: string;
+  #pending: Subscription | undefined;
+
+  constructor(client: RedisClient, processId: string) {
+    this.#client = client;
+    this.#channel = `${channelOf(processId)}:ping`;
+  }
+
+  /** Calls `onDoubt` unless the connection of the ordinary subscription answers in time. */
+  send(onDoubt: () => void): void {
+    if (this.#pending !== undefined) return;
+    const subscription = callBack('`subscribe` of the Redis client', () =>
+      this.#client.subscribe?.(this.#channel, () => {}),
+    );
+    if (subscription === undefined) return onDoubt();
+    this.#pending = subscription;
+
+    const end = (hasAnswered: boolean): void => {
+      if (this.#pending !== subscription) return;
+      this.cancel();
+      if (!hasAnswered) onDoubt();
+    };
+    inBackground(
+      within(REPLY_MS, subscription.ready).then(
+        () => end(true),
+        () => end(false),
+      ),
+    );
+  }
+
+  cancel(): void {
+    callBack('`unsubscribe` of the Redis client', () => this.#pending?.unsubscribe());
+    this.#pending = undefined;
+  }
+}
