@@ -1,6 +1,7 @@
 // Finds the servers of a Cluster, and a name for a lock on each of its masters.
 
 import slotOf from 'cluster-key-slot';
+import {isIP} from 'node:net';
 
 import {parseAddress} from '../../../redis/clients/shared/address.js';
 import type {Connection} from '../../redis/connection.js';
@@ -109,11 +110,15 @@ async function readView(connection: Connection, url: RedisUrl): Promise<View> {
   // Each line begins like `07c3… 10.0.0.1:6379@16379,host.example slave,fail`, or has no host name.
   const list = String(await ask(connection, 'CLUSTER', 'NODES').catch(() => ''));
   const lines = list.matchAll(/^(\w+) ([^\s@]+)(?:@(\S*))? (\S+)/gm);
+  // Where clients connect by IP address, a certificate need not have the host name.
+  const usesNames = ranges.some(
+    ({master: {member}}) => isIP(member.serverName ?? member.host) === 0,
+  );
   const listed = Array.from(lines, ([, id, address = '', details = '', flags = '']) => {
     const [, serverName] = details.split(',');
     return {
       id,
-      member: {...parseAddress(address), ...(serverName && {serverName})},
+      member: {...parseAddress(address), ...(usesNames && serverName && {serverName})},
       flags: flags.split(','),
     };
   });
