@@ -1,7 +1,10 @@
+import {clientOf} from '#internal/redis/clients/index.js';
+import type {SharedSubscription} from '#internal/redis/clients/shared/subscriptions.js';
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {LeaderElection} from 'holdfast/election';
 import {Cluster} from 'ioredis';
+import {createCluster} from 'redis';
 
 import {connecting} from '../../support/clients/clients.js';
 import {concurrentTests} from '../../support/concurrent-tests.js';
@@ -160,6 +163,29 @@ describe('with `shardedNotifications`', () => {
       expect(await onAll(`CLIENT KILL ADDR ${await ordinaryAddress()}`)).to.include(1);
 
       await until(async () => (await ordinaryAddress()) !== undefined, PATIENCE_MS);
+    });
+
+    together('each ping has a new channel, on the connection of its own subscription', async () => {
+      await using scene = await ShardScene.start();
+      const client = createCluster({
+        rootNodes: [{url: `redis://127.0.0.1:${scene.master.options.port}`}],
+      });
+      await client.on('error', () => {}).connect();
+      using _ = {[Symbol.dispose]: () => client.destroy()};
+      await (await scene.locker()).acquire(NAME);
+      await using locker = new Locker(client, SHARDED);
+      locker.acquire(NAME, {timeoutMs: Infinity}).catch(() => {});
+      await scene.untilSharded(NAME, 1);
+
+      // Another locker does this when it takes the client's subscriber for dead.
+      const other: SharedSubscription | undefined = clientOf(client).subscribe?.('other', () => {});
+      other?.dropConnection?.();
+
+      const channels = new Set<unknown>();
+      const subscribe = client.subscribe.bind(client);
+      client.subscribe = (channel, ...rest) =>
+        subscribe(channel, ...rest).finally(() => channels.add(channel));
+      await until(() => channels.size >= 2);
     });
 
     together('waiters listen on the master to which their slot has moved', async () => {

@@ -18,6 +18,7 @@ import {unref, warnOnce} from '../../../common/runtime.js';
 import type {Shard} from '../../../protocol/shard-channel.js';
 import type {AdaptedClient, Master} from '../../clients/client.js';
 import type {Node} from '../../node/node.js';
+import type {NodeSubscription} from '../node-subscription.js';
 import {RecentWaits} from './recent-waits.js';
 import {ShardSubscription} from './shard-subscription.js';
 import {SubscriberPing} from './subscriber-ping.js';
@@ -89,14 +90,16 @@ export class ShardSubscriptions {
   private constructor(options: ShardSubscriptionsOptions, node: Node, client: AdaptedClient) {
     this.#options = options;
     this.#node = node;
-    this.#ping = new SubscriberPing(client, options.processId);
+    this.#ping = new SubscriberPing(options.processId);
     this.#takenMasters = takenMasters.get(client) ?? new Set();
     takenMasters.set(client, this.#takenMasters);
   }
 
-  /** Calls the `check` of the ordinary subscription, unless a ping can save its broadcast. */
-  pingOr(check: () => void): void {
-    if ([...this.#byMaster.values()].some(({isProven}) => isProven)) this.#ping.send(check);
+  /** Checks the ordinary subscription, unless a ping can save that broadcast. */
+  pingOrCheck(ordinary: NodeSubscription, lockKey: string): void {
+    const check = (): void => ordinary.check(lockKey);
+    const isAnyProven = [...this.#byMaster.values()].some(({isProven}) => isProven);
+    if (isAnyProven && ordinary.isDelivering) this.#ping.send(ordinary, check);
     else check();
   }
 

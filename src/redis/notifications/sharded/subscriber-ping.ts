@@ -8,26 +8,28 @@
 import {callBack, inBackground} from '../../../common/background.js';
 import {within} from '../../../common/within.js';
 import {channelOf} from '../../../protocol/notification.js';
-import type {RedisClient, Subscription} from '../../clients/client.js';
+import type {Subscription} from '../../clients/client.js';
+import type {NodeSubscription} from '../node-subscription.js';
 
 /** A reply that takes longer costs only the usual check. */
 const REPLY_MS = 1000;
 
 export class SubscriberPing {
-  readonly #client: RedisClient;
-  readonly #channel: string;
+  readonly #processId: string;
+  #count = 0;
   #pending: Subscription | undefined;
 
-  constructor(client: RedisClient, processId: string) {
-    this.#client = client;
-    this.#channel = `${channelOf(processId)}:ping`;
+  constructor(processId: string) {
+    this.#processId = processId;
   }
 
   /** Calls `onDoubt` unless the connection of the ordinary subscription answers in time. */
-  send(onDoubt: () => void): void {
+  send(ordinary: NodeSubscription, onDoubt: () => void): void {
     if (this.#pending !== undefined) return;
-    const subscription = callBack('`subscribe` of the Redis client', () =>
-      this.#client.subscribe?.(this.#channel, () => {}),
+    // After a failed UNSUBSCRIBE, the package `redis` would confirm the same channel without asking.
+    this.#count += 1;
+    const subscription = ordinary.subscribeBeside(
+      `${channelOf(this.#processId)}:ping:${this.#count}`,
     );
     if (subscription === undefined) return onDoubt();
     this.#pending = subscription;
