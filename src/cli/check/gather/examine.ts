@@ -118,26 +118,30 @@ class Examination {
   async #try(one: Connection, other: Connection): Promise<TrialFacts> {
     const name = this.#name;
     const otherNames = this.#otherNames;
-    const {adapters, takenOverPrefix} = adaptForLocker([one.client]);
+    const {adapters, takenOverPrefix} = adaptForLocker([other.client]);
     const [client] = adapters;
     assert(client !== undefined);
     const keyPrefix = takenOverPrefix + this.#settings.keyPrefix;
 
     const outcome = await this.#withLocker(one, (holder) =>
-      this.#withLocker(other, (rival) => {
+      this.#withLocker(other, async (rival) => {
         const intrude = (): Promise<readonly Intrusion[]> => this.#intrude(rival);
-        return tryLocks({lockers: [holder, rival], name, otherNames, intrude});
+        const tried = await tryLocks({lockers: [holder, rival], name, otherNames, intrude});
+        const doLocksWork = tried.failure === undefined && tried.isExclusive !== false;
+        // This also awaits the subscriber that the rival has opened for its wait. If that connection
+        // were closed during its TLS handshake, ioredis could leave an error of the socket unhandled.
+        const doArrive = doLocksWork
+          ? await doNotificationsArrive(client, keyPrefix + name)
+          : undefined;
+        return {...tried, doNotificationsArrive: doArrive};
       }),
     );
-    const doLocksWork = outcome.failure === undefined && outcome.isExclusive !== false;
     // The locks are released, so their keys are free for these tries.
-    return {
-      ...outcome,
-      missingPermissions: await findMissingPermissions(client, keyPrefix, [name, ...otherNames]),
-      doNotificationsArrive: doLocksWork
-        ? await doNotificationsArrive(client, keyPrefix + name)
-        : undefined,
-    };
+    const missingPermissions = await findMissingPermissions(client, keyPrefix, [
+      name,
+      ...otherNames,
+    ]);
+    return {...outcome, missingPermissions};
   }
 
   /** Tries the held lock from other connections, and reads the server behind each of them. */
