@@ -165,28 +165,42 @@ describe('with `shardedNotifications`', () => {
       await until(async () => (await ordinaryAddress()) !== undefined, PATIENCE_MS);
     });
 
-    together('each ping has a new channel, on the connection of its own subscription', async () => {
-      await using scene = await ShardScene.start();
-      const client = createCluster({
-        rootNodes: [{url: `redis://127.0.0.1:${scene.master.options.port}`}],
-      });
-      await client.on('error', () => {}).connect();
-      using _ = {[Symbol.dispose]: () => client.destroy()};
-      await (await scene.locker()).acquire(NAME);
-      await using locker = new Locker(client, SHARDED);
-      locker.acquire(NAME, {timeoutMs: Infinity}).catch(() => {});
-      await scene.untilSharded(NAME, 1);
+    together(
+      'a ping uses the connection of its own subscription, and leaves no channel',
+      async () => {
+        await using scene = await ShardScene.start();
+        const client = createCluster({
+          rootNodes: [{url: `redis://127.0.0.1:${scene.master.options.port}`}],
+        });
+        await client.on('error', () => {}).connect();
+        using _ = {[Symbol.dispose]: () => client.destroy()};
+        await (await scene.locker()).acquire(NAME);
+        await using locker = new Locker(client, SHARDED);
+        locker.acquire(NAME, {timeoutMs: Infinity}).catch(() => {});
+        await scene.untilSharded(NAME, 1);
 
-      // Another locker does this when it takes the client's subscriber for dead.
-      const other: SharedSubscription | undefined = clientOf(client).subscribe?.('other', () => {});
-      other?.dropConnection?.();
+        // Another locker does this when it takes the client's subscriber for dead.
+        const other: SharedSubscription | undefined = clientOf(client).subscribe?.(
+          'other',
+          () => {},
+        );
+        other?.dropConnection?.();
 
-      const channels = new Set<unknown>();
-      const subscribe = client.subscribe.bind(client);
-      client.subscribe = (channel, ...rest) =>
-        subscribe(channel, ...rest).finally(() => channels.add(channel));
-      await until(() => channels.size >= 2);
-    });
+        const channels = new Set<unknown>();
+        const subscribe = client.subscribe.bind(client);
+        client.subscribe = (channel, ...rest) =>
+          subscribe(channel, ...rest).finally(() => channels.add(channel));
+        const unsubscribe = client.unsubscribe.bind(client);
+        client.unsubscribe = () => {
+          client.unsubscribe = unsubscribe;
+          return Promise.reject(new Error('Socket closed unexpectedly'));
+        };
+        await until(() => channels.size >= 2);
+
+        const left = scene.admins.map((each) => each.pubsub('CHANNELS', String([...channels][0])));
+        expect((await Promise.all(left)).flat()).to.deep.equal([]);
+      },
+    );
 
     together('waiters listen on the master to which their slot has moved', async () => {
       await using scene = await ShardScene.start();
