@@ -308,7 +308,9 @@ const COLUMNS: readonly Column[] = [
   {title: 'the subscriber', isOpenedFor: isNoPool, run: forNotifications},
   {
     title: 'the subscriber for shard channels',
-    isOpenedFor: ({topology}) => topology === 'Cluster',
+    // The manual says that the option needs ioredis 5.3.2.
+    isOpenedFor: ({topology, installed}) =>
+      topology === 'Cluster' && (installed.name !== 'ioredis' || isAtLeast(installed, '5.3.2')),
     run: forShardChannels,
     addHooks: needsShardChannels,
   },
