@@ -242,13 +242,16 @@ describe('the command line', function () {
     };
 
     for (const name of PACKAGES) {
+      // Each new client of the package redis blocks the event loop. Beside many such clients, a
+      // question to a sentinel would time out before its refusal is read.
+      const togetherInPackage = concurrentTests();
       for (const [trouble, begin] of Object.entries(LATER_TROUBLES)) {
-        together(
+        togetherInPackage(
           `exits with 64 with ${name} when Sentinel does not know the master, and then ${trouble}`,
           async () => {
             const {code, stderr} = await askForUnknownMaster(copyWith(name), begin);
 
-            expect(stderr).to.contain('No such master');
+            expect(stderr, stderr).to.contain('No such master');
             expect(code).to.equal(64);
           },
         );
