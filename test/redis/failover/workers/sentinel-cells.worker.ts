@@ -70,6 +70,12 @@ interface Application {
 /** How many connections a cell breaks at most to enter the state "reconnecting". */
 const MAX_BREAKS = 5;
 
+/**
+ * How long a cell waits for its client. redis 5 sends no command during a scan, and on a busy machine
+ * the scans of all cells take so long that one scan follows another for many seconds.
+ */
+const PATIENCE_MS = 45_000;
+
 const setUp = JSON.parse(process.argv[2] ?? '') as SetUp;
 const woken = new Deferred<void>();
 const ignore = (): void => {};
@@ -231,7 +237,7 @@ class Cell {
       let brokenAt = Infinity;
       const isReplaced = (): boolean => (application.masterChangedAt ?? 0) > brokenAt;
       application.breakConnection().then(() => (brokenAt = now()), ignore);
-      await until(() => isRetrying() || isReplaced());
+      await until(() => isRetrying() || isReplaced(), PATIENCE_MS);
     }
   }
 
@@ -244,7 +250,7 @@ class Cell {
   #untilSectionSucceeds(): Promise<void> {
     const since = now();
     const isLater = ({beganAt, hasSucceeded}: Section): boolean => hasSucceeded && beganAt > since;
-    return until(() => this.#sections.some(isLater), 45_000);
+    return until(() => this.#sections.some(isLater), PATIENCE_MS);
   }
 
   async #increment(): Promise<never> {
