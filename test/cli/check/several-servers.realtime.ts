@@ -1,3 +1,4 @@
+// These tests wait for replicas, sentinels and Clusters, and for the time limits of `check`.
 import {expect} from 'chai';
 
 import {at} from '../../support/nodes.js';
