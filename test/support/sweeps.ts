@@ -1,5 +1,6 @@
-// A sweep repeats a test for many cases. The script of `npm test` sets `SWEEPS=sample`, and so runs
-// only a sample of the costly sweeps. Every other command runs all cases.
+// A sweep repeats a test for many cases. With `SWEEPS=sample`, only a sample of the costly sweeps
+// runs. The script of `npm test` sets that variable, and `.ci/run` sets it for the upgrade tests.
+// Every other command runs all cases.
 
 const areWhole = process.env['SWEEPS'] !== 'sample';
 

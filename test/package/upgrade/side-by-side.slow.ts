@@ -5,6 +5,7 @@ import type {Lock, Locker, Permit} from 'holdfast';
 import {at} from '../../support/nodes.js';
 import {windowsOf} from '../../rate-limit/support/simulated-limit.js';
 import {MemoryNodes, type Process} from '../../support/memory-nodes.js';
+import {skipInSample} from '../../support/sweeps.js';
 import {simulateSeeds} from '../../system/simulation/simulate-seeds.js';
 import {killClient} from '../../system/torture/faults.js';
 import {run} from '../../system/torture/run.js';
@@ -35,7 +36,10 @@ const TURNS_MS = 3000;
 // For each release. `npm run test:all` sets the variable, and so runs 200.
 const SEEDS = Math.ceil(Number(process.env['SEEDS'] ?? 200) / 5);
 
-for (const release of releases.filter(({promises}) => promises.includes('stored data'))) {
+const compatibleReleases = releases.filter(({promises}) => promises.includes('stored data'));
+const oldestAndNewest = new Set([compatibleReleases.at(0), compatibleReleases.at(-1)]);
+
+for (const release of compatibleReleases) {
   describe(`processes of ${release.commit.slice(0, 7)} and of today`, function () {
     this.timeout(300_000);
 
@@ -107,7 +111,9 @@ for (const release of releases.filter(({promises}) => promises.includes('stored 
         });
       });
 
-      it(`keep every guarantee on ${layout} while some are killed`, async () => {
+      it(`keep every guarantee on ${layout} while some are killed`, async function () {
+        // The simulations below stay in the sample for every release.
+        if (!oldestAndNewest.has(release)) skipInSample(this);
         const {violations, outcome} = await run({
           scenario: {
             name: 'killed',
