@@ -5,13 +5,13 @@ import {MemoryNodes} from '../../support/memory-nodes.js';
 import {at, Nodes, queueKeyOf} from '../../support/nodes.js';
 import {until} from '../../support/until.js';
 import {IN_ORDER, serveLongQueue} from '../../acquire/support/long-queue.js';
-import {built, releases} from './support/releases.js';
+import {built, dataCompatibleReleases} from './support/releases.js';
 
 /** The permissions that users of early builds of 0.1.0 have granted, which must stay enough. */
 const PERMISSIONS =
   'resetkeys resetchannels -@all +@connection -@admin -@dangerous ~lock:* ~{lock:* ~holdfast:process:* &holdfast:* +eval +evalsha +get +set +del +exists +mget +pttl +pexpire +incrby +time +hget +hset +hsetnx +hmget +hincrby +hdel +hgetall +hlen +zadd +zcount +zscore +zrange +zrangebyscore +zrem +zremrangebyscore +publish +subscribe +unsubscribe +scan +info';
 
-for (const release of releases.filter(({promises}) => promises.includes('stored data'))) {
+for (const release of dataCompatibleReleases) {
   describe(`a long wait queue with processes of ${release.commit.slice(0, 7)}`, function () {
     this.timeout(300_000);
 

@@ -4,11 +4,11 @@ import type {Locker, RateLimit, RateLimitOptions} from 'holdfast';
 
 import {windowsOf, type Start} from '../../rate-limit/support/simulated-limit.js';
 import {MemoryNodes} from '../../support/memory-nodes.js';
-import {built, releases} from './support/releases.js';
+import {built, dataCompatibleReleases} from './support/releases.js';
 
 const DAY = {limit: 100, windowMs: 86_400_000};
 
-for (const release of releases.filter(({promises}) => promises.includes('stored data'))) {
+for (const release of dataCompatibleReleases) {
   describe(`a rate limit of ${release.commit.slice(0, 7)} and of today`, function () {
     this.timeout(300_000);
 

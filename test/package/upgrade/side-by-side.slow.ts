@@ -9,7 +9,7 @@ import {skipInSample} from '../../support/sweeps.js';
 import {simulateSeeds} from '../../system/simulation/simulate-seeds.js';
 import {killClient} from '../../system/torture/faults.js';
 import {run} from '../../system/torture/run.js';
-import {built, releases} from './support/releases.js';
+import {built, dataCompatibleReleases} from './support/releases.js';
 
 type Acquire = (locker: Locker) => Promise<Lock | Permit>;
 
@@ -36,10 +36,9 @@ const TURNS_MS = 3000;
 // For each release. `npm run test:all` sets the variable, and so runs 200.
 const SEEDS = Math.ceil(Number(process.env['SEEDS'] ?? 200) / 5);
 
-const compatibleReleases = releases.filter(({promises}) => promises.includes('stored data'));
-const oldestAndNewest = new Set([compatibleReleases.at(0), compatibleReleases.at(-1)]);
+const oldestAndNewest = new Set([dataCompatibleReleases.at(0), dataCompatibleReleases.at(-1)]);
 
-for (const release of compatibleReleases) {
+for (const release of dataCompatibleReleases) {
   describe(`processes of ${release.commit.slice(0, 7)} and of today`, function () {
     this.timeout(300_000);
 

@@ -7,7 +7,7 @@ import {oneNode, threeNodes, type Topology} from '../../support/topologies.js';
 import {rejectionOf} from '../../support/rejection.js';
 import {untilSubscribed} from '../../support/subscribed.js';
 import {until} from '../../support/until.js';
-import {built, releases, TODAY} from './support/releases.js';
+import {built, dataCompatibleReleases, TODAY} from './support/releases.js';
 import {load, type Version} from './support/version.js';
 
 // Nothing is extended, and nothing expires, while a test runs.
@@ -16,7 +16,7 @@ const TTL_MS = 600_000;
 /** Whether a locker has what came after 914e99f. */
 const isLater = (locker: Locker): boolean => 'rateLimit' in locker;
 
-for (const release of releases.filter(({promises}) => promises.includes('stored data'))) {
+for (const release of dataCompatibleReleases) {
   for (const layout of [oneNode, threeNodes]) {
     for (const isOldFirst of [true, false]) {
       const names = [release.commit.slice(0, 7), 'today'];

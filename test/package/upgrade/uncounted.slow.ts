@@ -3,9 +3,9 @@ import {Locker} from 'holdfast';
 
 import {MemoryNodes, type Process} from '../../support/memory-nodes.js';
 import {releaseToUncounted} from '../../acquire/support/passed-over.js';
-import {built, releases} from './support/releases.js';
+import {built, dataCompatibleReleases} from './support/releases.js';
 
-for (const release of releases.filter(({promises}) => promises.includes('stored data'))) {
+for (const release of dataCompatibleReleases) {
   describe(`a waiter whose subscription Redis does not count, beside ${release.commit.slice(0, 7)}`, function () {
     this.timeout(300_000);
 
