@@ -111,7 +111,7 @@ for (const release of dataCompatibleReleases) {
       });
 
       it(`keep every guarantee on ${layout} while some are killed`, async function () {
-        // The simulations below stay in the sample for every release.
+        // For the other releases, the sample has 'keep every guarantee in simulations with faults'.
         if (!oldestAndNewest.has(release)) skipInSample(this);
         const {violations, outcome} = await run({
           scenario: {
