@@ -111,7 +111,8 @@ for (const release of dataCompatibleReleases) {
       });
 
       it(`keep every guarantee on ${layout} while some are killed`, async function () {
-        // For the other releases, the sample has 'keep every guarantee in simulations with faults'.
+        // For the releases between the oldest and the newest, the sample has
+        // 'keep every guarantee in simulations with faults'.
         if (!oldestAndNewest.has(release)) skipInSample(this);
         const {violations, outcome} = await run({
           scenario: {
