@@ -92,5 +92,19 @@ for (const shell of SHELLS) {
         expect(await ended).to.deep.equal([127, null]);
       },
     );
+
+    together(
+      'keeps its exit code for a path through a file, whatever the shell obeys',
+      async () => {
+        const args = ['--', `${BIN}/job`];
+        const usual = await runWith(shell, {}, args);
+        const [usualCode] = await usual.ended;
+
+        const {ended} = await runWith(shell, {SHELLOPTS: 'noexec'}, args);
+
+        expect(usualCode).to.be.oneOf([126, 127]);
+        expect(await ended).to.deep.equal([usualCode, null]);
+      },
+    );
   });
 }

@@ -71,6 +71,9 @@ const OBEYED_BY_SHELL =
 const survivesShell = (name: string): boolean =>
   SHELL_IDENTIFIER.test(name) && !RESET_BY_SHELL.has(name);
 
+const withoutObeyedVariables = (env: StartOptions['env']): NodeJS.ProcessEnv =>
+  Object.fromEntries(Object.entries(env).filter(([name]) => !OBEYED_BY_SHELL.test(name)));
+
 const codeOf = (error: unknown): unknown =>
   error instanceof Error && 'code' in error ? error.code : undefined;
 
@@ -99,8 +102,10 @@ function chooseAndStart(command: readonly string[], options: StartOptions): Prom
   if (toGuardian === undefined) return startDirectly(command, options);
   const names = Object.keys(env);
   const isShellReliable = !names.some((name) => OBEYED_BY_SHELL.test(name));
-  if (isShell && isShellReliable) {
-    return startThroughShell([SHELL, '-c', command.join(' ')], options);
+  if (isShell) {
+    return isShellReliable
+      ? startThroughShell([SHELL, '-c', command.join(' ')], options)
+      : startDirectly(command, options);
   }
   // The shell would also quote a password in a word such as `URL=redis://:secret@host`.
   if (withoutPasswords(file) !== file) return startDirectly(command, options);
@@ -108,10 +113,11 @@ function chooseAndStart(command: readonly string[], options: StartOptions): Prom
     return startThroughShell(command, options);
   }
   return startDirectly(command, options).catch((error: unknown) => {
-    // On some systems, only a shell can run a script without a "#!" line. For other failures, a
-    // reliable shell gives the usual message and exit code.
-    if (codeOf(error) !== 'ENOEXEC' && !isShellReliable) throw error;
-    return startThroughShell(command, options);
+    // On some systems, only a shell can run a script without a "#!" line.
+    if (codeOf(error) === 'ENOEXEC') return startThroughShell(command, options);
+    // The shell fails too, with its usual message and exit code. But a variable such as
+    // `SHELLOPTS=noexec` would make the shell exit with 0.
+    return startThroughShell(command, {...options, env: withoutObeyedVariables(env)});
   });
 }
 
