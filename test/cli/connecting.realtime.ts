@@ -49,6 +49,24 @@ describe(`the command line with each of ${PACKAGES.join(', ')}`, () => {
       .and.contain(`${tag}:api (semaphore)`);
   });
 
+  for (const [need, login] of [
+    ['need', 'requirepass secret'],
+    ['do not need', ''],
+  ]) {
+    it(`connects with a \`sentinelPassword\` that the sentinels ${need}`, async () => {
+      await using master = await startRedis();
+      const config = `${login}\nsentinel monitor main ${master.host} ${master.port} 1\n`;
+      await using sentinel = await startRedis({args: ['--sentinel'], config});
+      const url = `redis+sentinel://${sentinel.host}:${sentinel.port}/main?sentinelPassword=secret`;
+
+      for (const name of PACKAGES) {
+        const {code, stderr} = await callMain([url], ['list'], copyWith(name));
+
+        expect(code, `${name}: ${stderr}`).to.equal(0);
+      }
+    });
+  }
+
   describe('says what to change', () => {
     // In some of these tests, the command line tries to connect for five seconds.
     const together = concurrentTests();

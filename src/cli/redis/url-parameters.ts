@@ -133,11 +133,14 @@ const isForSentinels = ([name, value]: Parameter): boolean =>
   name === 'sentinelPassword' ||
   (name === 'sentinelTls' && booleanOf(value) !== undefined);
 
-const sentinelAccessOf = (search: URLSearchParams): SentinelAccess => ({
-  isTls: agreed('sentinelTls', search.getAll('sentinelTls').map(booleanOf)) ?? false,
-  username: agreed('sentinelUsername', search.getAll('sentinelUsername')) || undefined,
-  password: agreed('sentinelPassword', search.getAll('sentinelPassword')) || undefined,
-});
+function sentinelAccessOf(search: URLSearchParams): SentinelAccess {
+  const isTls = agreed('sentinelTls', search.getAll('sentinelTls').map(booleanOf)) ?? false;
+  const username = agreed('sentinelUsername', search.getAll('sentinelUsername')) || undefined;
+  const password = agreed('sentinelPassword', search.getAll('sentinelPassword')) || undefined;
+  // A sentinel that needs no password refuses `AUTH password`, but accepts `AUTH default password`.
+  const impliedUsername = password === undefined ? undefined : 'default';
+  return {isTls, username: username ?? impliedUsername, password};
+}
 
 /** Returns whether a parameter turns TLS on or off, or undefined if it does neither. */
 function tlsWishOf([name, value]: Parameter): boolean | undefined {
