@@ -67,6 +67,21 @@ describe('a command with variables that a shell would drop or change', () => {
     expect(codes).to.deep.equal([127, 126, 7]);
   });
 
+  it('keeps the variables that a shell obeys, also if only a shell finds the program', async () => {
+    // At a link that leads to itself, Node.js ends its search, but a shell goes on.
+    const loop = join(tmpdir(), `holdfast-loop-${crypto.randomUUID()}`);
+    await symlink(loop, loop);
+    const env = {PATH: `${loop}:/usr/bin:/bin`, POSIXLY_CORRECT: '1', SHELLOPTS: 'errexit'};
+
+    const one = await start('run', ['--', 'env'], env);
+    await one.ended;
+    await rm(loop);
+
+    expect(one.stdout)
+      .to.match(/^POSIXLY_CORRECT=/m)
+      .and.match(/^SHELLOPTS=.*errexit/m);
+  });
+
   it('gets a correct PWD, which may be a symbolic link', async () => {
     const link = join(tmpdir(), `holdfast-link-${crypto.randomUUID()}`);
     await symlink(process.cwd(), link);

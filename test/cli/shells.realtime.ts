@@ -22,6 +22,13 @@ const ENVIRONMENTS: readonly Readonly<Record<string, string>>[] = [
   {PATH: '/nowhere'},
 ];
 
+/** With each of these environments, one of the shells would not try to start the command. */
+const DISABLING_ENVIRONMENTS = [
+  {SHELLOPTS: 'noexec'},
+  {OPTIND: 'first'},
+  {'BASH_FUNC_exec%%': '() { :; }'},
+];
+
 /** These arguments of `unshare` let a process change its own view of the file system. */
 const OWN_MOUNTS = ['--map-root-user', '--mount'];
 
@@ -84,14 +91,16 @@ for (const shell of SHELLS) {
       );
     }
 
-    together(
-      'exits with 127 for a missing command, although the shell would do nothing',
-      async () => {
-        const {ended} = await runWith(shell, {SHELLOPTS: 'noexec'}, ['--', '/nowhere/job']);
+    for (const env of DISABLING_ENVIRONMENTS) {
+      together(
+        `exits with 127 for a missing command, with ${Object.keys(env).join()}`,
+        async () => {
+          const {ended} = await runWith(shell, env, ['--', '/nowhere/job']);
 
-        expect(await ended).to.deep.equal([127, null]);
-      },
-    );
+          expect(await ended).to.deep.equal([127, null]);
+        },
+      );
+    }
 
     together(
       'keeps its exit code for a path through a file, whatever the shell obeys',

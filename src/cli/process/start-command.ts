@@ -68,14 +68,19 @@ const RESET_BY_SHELL = new Set([
 const OBEYED_BY_SHELL =
   /^(?:BASHOPTS|BASH_COMPAT|BASH_XTRACEFD|EXECIGNORE|OPTIND|POSIXLY_CORRECT|SHELLOPTS)$|BASH_FUNC.(?:echo|exec)\b/;
 
+/**
+ * The obeyed variables, written as `name=value`, with which a shell can skip a step of our script.
+ * With `SHELLOPTS=noexec`, bash would exit with 0 although the command has not run.
+ */
+const DISABLES_SCRIPT = /^(?:OPTIND=|SHELLOPTS=.*noexec|\w*BASH_FUNC.(?:echo|exec)\b)/;
+
 const survivesShell = (name: string): boolean =>
   SHELL_IDENTIFIER.test(name) && !RESET_BY_SHELL.has(name);
 
-const withoutObeyedVariables = (env: StartOptions['env']): NodeJS.ProcessEnv =>
-  Object.fromEntries(Object.entries(env).filter(([name]) => !OBEYED_BY_SHELL.test(name)));
-
-const codeOf = (error: unknown): unknown =>
-  error instanceof Error && 'code' in error ? error.code : undefined;
+const withoutDisablingVariables = (env: StartOptions['env']): NodeJS.ProcessEnv =>
+  Object.fromEntries(
+    Object.entries(env).filter(([name, value]) => !DISABLES_SCRIPT.test(`${name}=${value}`)),
+  );
 
 /** @throws {CliError} if no process can be started. */
 export async function startCommand(
@@ -85,9 +90,10 @@ export async function startCommand(
   try {
     return await chooseAndStart(command, options);
   } catch (cause) {
+    const code = cause instanceof Error && 'code' in cause ? cause.code : undefined;
     const hint = IS_WINDOWS && !options.isShell ? '. A batch file, such as npm, needs --shell' : '';
     throw new CliError(
-      codeOf(cause) === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable,
+      code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable,
       `Cannot run a command: ${String(cause)}${hint}`,
       {cause},
     );
@@ -112,13 +118,11 @@ function chooseAndStart(command: readonly string[], options: StartOptions): Prom
   if (isShellReliable && names.every((name) => survivesShell(name))) {
     return startThroughShell(command, options);
   }
-  return startDirectly(command, options).catch((error: unknown) => {
-    // On some systems, only a shell can run a script without a "#!" line.
-    if (codeOf(error) === 'ENOEXEC') return startThroughShell(command, options);
-    // The shell fails too, with its usual message and exit code. But a variable such as
-    // `SHELLOPTS=noexec` would make the shell exit with 0.
-    return startThroughShell(command, {...options, env: withoutObeyedVariables(env)});
-  });
+  // On some systems, only a shell can run a script without a "#!" line. For other failures, the
+  // shell gives its usual message and exit code.
+  return startDirectly(command, options).catch(() =>
+    startThroughShell(command, {...options, env: withoutDisablingVariables(env)}),
+  );
 }
 
 async function startThroughShell(
