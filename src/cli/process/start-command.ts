@@ -118,8 +118,8 @@ function chooseAndStart(command: readonly string[], options: StartOptions): Prom
   if (isShellReliable && names.every((name) => survivesShell(name))) {
     return startThroughShell(command, options);
   }
-  // On some systems, only a shell can run a script without a "#!" line. For other failures, the
-  // shell gives its usual message and exit code.
+  // A shell may still start the command: a script without a "#!" line on some systems, or a program
+  // that Node.js does not find without a `PATH`. If not, the shell gives its usual exit code.
   return startDirectly(command, options).catch(() =>
     startThroughShell(command, {...options, env: withoutDisablingVariables(env)}),
   );
