@@ -39,9 +39,12 @@ describe('a proxy for tests', () => {
     proxy.delay(50);
     const bothMs = await inMs(() => redis.ping());
     proxy.delay(0, 'toServer');
+    // A pause of the machine can slow any ping, so only the fastest ping shows the delay.
+    const oneWayMs = [];
+    for (let count = 0; count < 10; count += 1) oneWayMs.push(await inMs(() => redis.ping()));
 
     expect(bothMs).to.be.at.least(100);
-    expect(await inMs(() => redis.ping())).to.be.within(50, 99);
+    expect(Math.min(...oneWayMs)).to.be.within(50, 99);
   });
 
   it('delays commands, and forwards them in order', async () => {
