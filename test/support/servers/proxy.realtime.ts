@@ -36,14 +36,17 @@ describe('a proxy for tests', () => {
   });
 
   it('delays each direction by itself', async () => {
-    proxy.delay(50);
-    const bothMs = await inMs(() => redis.ping());
-    proxy.delay(0, 'toServer');
-    // A pause of the machine can slow any ping, so only the fastest ping shows the delay.
+    const bothMs = [];
     const oneWayMs = [];
-    for (let count = 0; count < 10; count += 1) oneWayMs.push(await inMs(() => redis.ping()));
+    // A pause of the machine can slow any ping, so only the fastest ping shows the delay.
+    for (let round = 0; round < 10; round += 1) {
+      proxy.delay(50);
+      bothMs.push(await inMs(() => redis.ping()));
+      proxy.delay(0, 'toServer');
+      oneWayMs.push(await inMs(() => redis.ping()));
+    }
 
-    expect(bothMs).to.be.at.least(100);
+    expect(Math.min(...bothMs)).to.be.at.least(100);
     expect(Math.min(...oneWayMs)).to.be.within(50, 99);
   });
 
