@@ -119,7 +119,7 @@ function chooseAndStart(command: readonly string[], options: StartOptions): Prom
     return startThroughShell(command, options);
   }
   // A shell may still start the command: a script without a "#!" line on some systems, or a program
-  // that Node.js does not find without a `PATH`. If not, the shell gives its usual exit code.
+  // that Node.js does not find without a `PATH`. A shell that fails too gives its usual exit code.
   return startDirectly(command, options).catch(() =>
     startThroughShell(command, {...options, env: withoutDisablingVariables(env)}),
   );
