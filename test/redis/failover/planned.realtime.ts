@@ -6,6 +6,7 @@ import {once} from 'node:events';
 import {connecting} from '../../support/clients/clients.js';
 import {SENTINEL_NAME} from '../../support/clients/place.js';
 import {concurrentTests} from '../../support/concurrent-tests.js';
+import {freshCopy} from '../../support/fresh-copy.js';
 import {newName} from '../../support/names.js';
 import {at} from '../../support/nodes.js';
 import {startSentinel} from '../../support/servers/start-sentinel.js';
@@ -21,9 +22,10 @@ describe('a planned failover', () => {
   it('causes a warning if it could promote a replica that has not confirmed the newest locks', async () => {
     await using group = await startSentinel(SENTINEL_NAME, SILENCE_MS, 2, {priorities: [10]});
     const {name, sentinels} = group;
+    const {Locker: FreshLocker} = freshCopy();
     const warning = once(process, 'warning');
     const client = new Redis({sentinels: sentinels.map(({host, port}) => ({host, port})), name});
-    await using locker = new Locker(client, {replicas: 1});
+    await using locker = new FreshLocker(client, {replicas: 1});
 
     await locker.using(newName(), () => {});
 
