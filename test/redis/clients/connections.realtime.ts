@@ -14,6 +14,7 @@ import {createClient, createClientPool, createCluster, createSentinel} from 'red
 
 import {read} from '../../support/pages/pages.js';
 import {concurrentTests} from '../../support/concurrent-tests.js';
+import {freshCopy} from '../../support/fresh-copy.js';
 import {newName} from '../../support/names.js';
 import {at, type ClientOptions} from '../../support/nodes.js';
 import {cluster, oneNode} from '../../support/topologies.js';
@@ -305,6 +306,7 @@ describe('a mock of a client', () => {
 
 describe('a setting that makes locks slow or unsafe', () => {
   it('causes one warning', async () => {
+    const {Locker: FreshLocker} = freshCopy();
     const warnings: string[] = [];
     const onWarning = ({message}: Error): unknown => warnings.push(message);
     process.on('warning', onWarning);
@@ -318,7 +320,7 @@ describe('a setting that makes locks slow or unsafe', () => {
       impatient.duplicate({socket: {socketTimeout: 2000, reconnectStrategy: () => 100}}),
     ];
 
-    const lockers = clients.map((each) => new Locker(each));
+    const lockers = clients.map((each) => new FreshLocker(each));
     await until(() => warnings.length > 2);
     await Promise.all(lockers.map((locker) => locker.close()));
     process.off('warning', onWarning);
