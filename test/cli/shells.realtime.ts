@@ -3,6 +3,9 @@ import {expect} from 'chai';
 import {spawn, spawnSync} from 'node:child_process';
 import {once} from 'node:events';
 import {existsSync, realpathSync} from 'node:fs';
+import {rm, symlink} from 'node:fs/promises';
+import {tmpdir} from 'node:os';
+import {join} from 'node:path';
 
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {isRunning} from '../support/is-running.js';
@@ -26,6 +29,7 @@ const ENVIRONMENTS: readonly Readonly<Record<string, string>>[] = [
 const DISABLING_ENVIRONMENTS = [
   {SHELLOPTS: 'noexec'},
   {OPTIND: 'first'},
+  {OPTIND: '2147483648'},
   {'BASH_FUNC_exec%%': '() { :; }'},
 ];
 
@@ -92,15 +96,34 @@ for (const shell of SHELLS) {
     }
 
     for (const env of DISABLING_ENVIRONMENTS) {
-      together(
-        `exits with 127 for a missing command, with ${Object.keys(env).join()}`,
-        async () => {
-          const {ended} = await runWith(shell, env, ['--', '/nowhere/job']);
+      together(`exits with 127 for a missing command, with ${JSON.stringify(env)}`, async () => {
+        const {ended} = await runWith(shell, env, ['--', '/nowhere/job']);
 
-          expect(await ended).to.deep.equal([127, null]);
-        },
-      );
+        expect(await ended).to.deep.equal([127, null]);
+      });
     }
+
+    together(
+      'keeps a valid OPTIND and other functions if only the shell finds a command',
+      async () => {
+        // At a link that leads to itself, Node.js ends its search, but a shell goes on.
+        const loop = join(tmpdir(), `holdfast-loop-${crypto.randomUUID()}`);
+        await symlink(loop, loop);
+        const env = {
+          PATH: `${loop}:/usr/bin:/bin`,
+          OPTIND: '1',
+          'BASH_FUNC_echo-red%%': '() { :; }',
+        };
+
+        const {said, ended} = await runWith(shell, env, ['--', 'env']);
+        await ended;
+        await rm(loop);
+
+        expect(said.stdout).to.match(/^OPTIND=1$/m);
+        // The other shells pass on no function at all.
+        if (shell === '/bin/bash') expect(said.stdout).to.match(/^BASH_FUNC_echo-red%%=/m);
+      },
+    );
 
     together(
       'keeps its exit code for a path through a file, whatever the shell obeys',

@@ -70,9 +70,11 @@ const OBEYED_BY_SHELL =
 
 /**
  * The obeyed variables, written as `name=value`, with which a shell can skip a step of our script.
- * With `SHELLOPTS=noexec`, bash would exit with 0 although the command has not run.
+ * With `SHELLOPTS=noexec`, bash would exit with 0 although the command has not run. Depending on the
+ * build of bash, a function is exported as `BASH_FUNC_f%%`, `BASH_FUNC_f()` or `__BASH_FUNC<f>()`.
  */
-const DISABLES_SCRIPT = /^(?:OPTIND=|SHELLOPTS=.*noexec|\w*BASH_FUNC.(?:echo|exec)\b)/;
+const DISABLES_SCRIPT =
+  /^(?:OPTIND=(?!\d{1,9}$)|SHELLOPTS=.*noexec|\w*BASH_FUNC.(?:echo|exec)(?:%%|>?\(\))=)/;
 
 const survivesShell = (name: string): boolean =>
   SHELL_IDENTIFIER.test(name) && !RESET_BY_SHELL.has(name);
