@@ -103,27 +103,27 @@ for (const shell of SHELLS) {
       });
     }
 
-    together(
-      'keeps a valid OPTIND and other functions if only the shell finds a command',
-      async () => {
-        // At a link that leads to itself, Node.js ends its search, but a shell goes on.
-        const loop = join(tmpdir(), `holdfast-loop-${crypto.randomUUID()}`);
-        await symlink(loop, loop);
-        const env = {
-          PATH: `${loop}:/usr/bin:/bin`,
-          OPTIND: '1',
-          'BASH_FUNC_echo-red%%': '() { :; }',
-        };
+    together('drops only what disables the shell if only the shell finds a command', async () => {
+      // At a link that leads to itself, Node.js ends its search, but a shell goes on.
+      const loop = join(tmpdir(), `holdfast-loop-${crypto.randomUUID()}`);
+      await symlink(loop, loop);
+      const env = {
+        PATH: `${loop}:/usr/bin:/bin`,
+        OPTIND: '1',
+        'BASH_FUNC_echo%%': '() { :; }',
+        'BASH_FUNC_echo-red%%': '() { :; }',
+      };
 
-        const {said, ended} = await runWith(shell, env, ['--', 'env']);
-        await ended;
-        await rm(loop);
+      const {said, ended} = await runWith(shell, env, ['--', 'env']);
+      await ended;
+      await rm(loop);
 
-        expect(said.stdout).to.match(/^OPTIND=1$/m);
-        // The other shells pass on no function at all.
-        if (shell === '/bin/bash') expect(said.stdout).to.match(/^BASH_FUNC_echo-red%%=/m);
-      },
-    );
+      expect(said.stdout)
+        .to.match(/^OPTIND=1$/m)
+        .and.not.match(/^BASH_FUNC_echo%%=/m);
+      // The other shells pass on no function at all.
+      if (shell === '/bin/bash') expect(said.stdout).to.match(/^BASH_FUNC_echo-red%%=/m);
+    });
 
     together(
       'keeps its exit code for a path through a file, whatever the shell obeys',
