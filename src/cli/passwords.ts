@@ -5,9 +5,11 @@
 // word again from each place at which a password may begin. So each rule looks once for the first
 // beginning, and once for the last end, and the time grows no faster than the text.
 //
-// These passwords are still printed: one that looks like a host, a port, a path or a name, or has a
-// space; `redis_password=secret`; and `user:secret@host:port` without a scheme, unless the user is
-// empty or `default`, or the address is usual for Redis.
+// The rules miss a password, which is then printed, in three cases:
+// - The password looks like a host, a port, a path or a name, or has a space.
+// - The word has the form `redis_password=secret`.
+// - The word has the form `user:secret@host:port` without a scheme, the user is neither empty nor
+//   `default`, and the address is unusual for Redis.
 
 /** Where a word can have a password. Each pattern matches a place between two characters. */
 interface Rule {

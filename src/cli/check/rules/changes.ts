@@ -2,7 +2,7 @@
 // in the file from which the server starts, because a restart would undo it. `CONFIG REWRITE` would
 // be shorter, but it writes the default user into the file, which then overrides a new `requirepass`.
 //
-// These texts begin in lower case, so that a cure can put its condition before them.
+// Each text in this file begins in lower case, so that a cure can put its condition first.
 
 /** @param setting is a name and a value, as in the config file. */
 export const changeSetting = (setting: string): string =>
