@@ -1,6 +1,6 @@
 import {expect} from 'chai';
 import {execFile} from 'node:child_process';
-import {mkdtemp, readFile, rm, writeFile} from 'node:fs/promises';
+import {mkdtemp, readdir, readFile, rm, writeFile} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
 import {dirname} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -10,6 +10,7 @@ import {BIN} from '../cli/support/holdfast.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {section} from '../support/pages/pages.js';
+import {rejectionOf} from '../support/rejection.js';
 
 const MACHINES = 5;
 
@@ -23,24 +24,21 @@ describe('the file for cron in the page of the command line', () => {
   let folder: string;
   let server: RedisServer;
 
-  before(async () => {
+  beforeEach(async () => {
     folder = await mkdtemp(`${tmpdir()}/holdfast-cron-`);
     server = await startRedis();
-    await writeFile(`${folder}/report.sh`, `#!/bin/sh\necho report >> ${folder}/reports\n`, {
-      mode: 0o755,
-    });
     await writeFile(`${folder}/holdfast`, `#!/usr/bin/env node\nimport('${BIN}');\n`, {
       mode: 0o755,
     });
   });
 
-  after(async () => {
+  afterEach(async () => {
     await server.stop();
     await rm(folder, {recursive: true});
   });
 
-  it('runs a short job once, on machines that begin one after the other, and prints nothing', async () => {
-    // As cron does it: with these variables and no others.
+  /** Runs the line as cron does, with `job` in the place of its script. */
+  function runLine(job: string) {
     const lines = variables
       .replace('/usr/local/bin', dirname(process.execPath))
       .replace('redis://redis-1', server.url)
@@ -49,16 +47,39 @@ describe('the file for cron in the page of the command line', () => {
     const env = Object.fromEntries(lines.map((line) => line.split(/=(.*)/s)));
     const line = command
       .replace('/opt/app/node_modules/.bin/holdfast', `${folder}/holdfast`)
-      .replace('/opt/app/report.sh', `${folder}/report.sh`);
+      .replace('/opt/app/report.sh', () => job);
+    return promisify(execFile)('/bin/sh', ['-c', line], {env, cwd: folder});
+  }
+
+  it('runs a short job once, on machines that begin one after the other, and prints nothing', async () => {
+    await writeFile(`${folder}/report.sh`, '#!/bin/sh\necho report >> reports\n', {mode: 0o755});
 
     const runs = Array.from({length: MACHINES}, async (_, machine) => {
       await sleep(300 * machine);
-      return promisify(execFile)('/bin/sh', ['-c', line], {env});
+      return runLine('./report.sh');
     });
 
     for (const {stdout, stderr} of await Promise.all(runs)) {
       expect(stdout + stderr).to.equal('');
     }
     expect(await readFile(`${folder}/reports`, 'utf8')).to.equal('report\n');
+  });
+
+  it('lets no machine report the success of a job that has failed', async () => {
+    const job = 'false && touch success';
+
+    expect(await rejectionOf(runLine(job))).to.include({code: 1});
+    await runLine(job);
+
+    expect(await readdir(folder)).to.not.include('success');
+  });
+
+  it('lets no machine that skips the job empty its output', async () => {
+    const job = 'echo data | cat > backup';
+
+    await runLine(job);
+    await runLine(job);
+
+    expect(await readFile(`${folder}/backup`, 'utf8')).to.equal('data\n');
   });
 });
