@@ -12,6 +12,7 @@ export const COMMAND_LINES: readonly string[] = [
   'run d --redis "$REDIS_URLS" --foreground -- true',
   'run e --cluster -- true',
   'run t --insecure -- true',
+  'run u --max-hold 100ms -- sleep 60',
   "run f -- sh -c 'exit 3'",
   "run g -- sh -c 'kill -TERM $$'",
   'run h -- /etc/passwd',
