@@ -1,3 +1,4 @@
+import {checkName} from '../../common/name.js';
 import {jsonLine, quoted} from '../../common/printable.js';
 import {define, type Command} from '../command.js';
 import {EXIT} from '../exit.js';
@@ -18,6 +19,7 @@ export const limit: Command = define({
   run({values, resource}, context) {
     const {resume, reset, json} = values;
     return withLocker(values, context, async (locker) => {
+      checkName('resource', resource);
       const stored = locker.rateLimits.stored(resource);
       if (reset) await stored.reset();
       else if (resume) await stored.resume();

@@ -1,0 +1,56 @@
+import {expect} from 'chai';
+import {execFile} from 'node:child_process';
+import {fileURLToPath} from 'node:url';
+import {promisify} from 'node:util';
+
+import {holdfast} from '../cli/support/holdfast.js';
+import {concurrentTests} from '../support/concurrent-tests.js';
+import {newName} from '../support/names.js';
+import {oneNode} from '../support/topologies.js';
+import {callsWithName} from './support/calls-with-name.js';
+
+const WORKER = fileURLToPath(new URL('workers/call-with-name.worker.js', import.meta.url));
+const WARNING = 'A name or key prefix contains "undefined"';
+
+describe('a name that is built from `undefined`', () => {
+  const together = concurrentTests({atATime: 2});
+
+  async function printedBy(title: string, name: string): Promise<string> {
+    return (await promisify(execFile)(process.execPath, [WORKER, title, name])).stderr;
+  }
+
+  for (const title of Object.keys(callsWithName({send: async () => {}}))) {
+    together(`gets a warning from ${title}`, async () => {
+      expect(await printedBy(title, 'user:undefined')).to.include(
+        `[HOLDFAST_NAME] Warning: ${WARNING}`,
+      );
+    });
+  }
+
+  together('is not confused with a name that has `null` on purpose', async () => {
+    expect(await printedBy('once', JSON.stringify({page: null}))).to.equal('');
+  });
+
+  const LINES = [
+    'run NAME --quiet -- true',
+    'elect NAME --quiet -- true',
+    'who NAME',
+    'release NAME --force',
+    'limit NAME',
+    'list --prefix NAME',
+    'who job --key-prefix NAME',
+    'who job --redis URL?keyPrefix=NAME',
+    'check --key-prefix NAME',
+  ];
+  for (const line of LINES) {
+    together(`gets a warning from holdfast ${line}`, async () => {
+      const [url = ''] = (await oneNode.get()).place.urls;
+      const args = line.replace('URL', url).replace('NAME', `${newName()}:undefined`).split(' ');
+
+      const one = holdfast([url], args);
+      await one.ended;
+
+      expect(one.stderr).to.include(`holdfast: ${WARNING}`);
+    });
+  }
+});
