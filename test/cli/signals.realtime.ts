@@ -41,6 +41,23 @@ describe('holdfast run, while it connects,', () => {
   });
 });
 
+describe('holdfast as the first process of a container', () => {
+  it('does not wait for zombies when it ends a command', async function () {
+    if (!canContain()) this.skip();
+    const [url = ''] = (await oneNode.get()).place.urls;
+    const times = ['--max-hold', '500ms', '--ttl', '10m', '--grace', '5m'];
+    const command = ['--shell', '--', '(sleep 600 &); sleep 600'];
+    const args = [process.execPath, BIN, 'run', newName(), '--redis', url, ...times, ...command];
+
+    const child = spawn('unshare', [...CONTAINER, ...args], {
+      timeout: 30_000,
+      killSignal: 'SIGKILL',
+    });
+
+    expect(await once(child, 'exit')).to.deep.equal([124, null]);
+  });
+});
+
 describe('holdfast in a container without a shell', () => {
   it('runs a command, and says when there is none', async function () {
     if (!canContain()) this.skip();
