@@ -22,7 +22,10 @@ class AppModule {}
 const app = await NestFactory.create(AppModule);
 const stopServer = prepareStop(app.getHttpServer());
 // This replaces `app.enableShutdownHooks()`. It comes before `listen`, which starts the election.
-const stopping = new Promise((resolve) => process.on('SIGTERM', resolve).on('SIGINT', resolve));
+const stopping = new Promise((resolve) => {
+  // nodemon sends SIGUSR2.
+  for (const name of ['SIGTERM', 'SIGINT', 'SIGUSR2']) process.on(name, resolve);
+});
 
 const port = Number(process.env.PORT ?? 3000);
 await app.listen(port);
@@ -30,10 +33,12 @@ console.log(`listening on port ${port}`);
 
 await stopping;
 // 1. Take no new work, and let running requests finish, because they may still need the locker.
+// The leader stops first, so that its lock is free even if this process is killed meanwhile.
+app.get(ReceiptsLeader).stop();
 const scheduler = app.get(SchedulerRegistry);
 for (const name of scheduler.getCronJobs().keys()) scheduler.deleteCronJob(name);
 await stopServer(30_000);
-// 2. Stop the leader, and wait for a cron job, or for a payment whose client has left.
+// 2. Wait for the leader's work, for a cron job, or for a payment whose client has left.
 await app.get(Locker).close({waitMs: 20_000});
 // 3. Run the shutdown hooks of all modules, which close Redis and your database.
 await app.close();

@@ -11,9 +11,11 @@ const PAUSE_MS = 10_000;
 // A batch that hangs would keep this process the leader, and nobody would send receipts.
 const MAX_BATCH_MS = 15_000;
 
-/** One process sends all receipts. The campaign ends when the locker closes. */
+/** One process sends all receipts. The campaign ends with `stop`, or when the locker closes. */
 @Injectable()
 export class ReceiptsLeader implements OnApplicationBootstrap {
+  private readonly stopping = new AbortController();
+
   constructor(
     @Inject(Locker) private readonly locker: Locker,
     @Inject(Database) private readonly database: Database,
@@ -25,13 +27,17 @@ export class ReceiptsLeader implements OnApplicationBootstrap {
     });
     // Neither await nor return this promise. NestJS would wait for it, and never listen.
     election
-      .run(({signal}) => this.lead(signal))
+      .run(({signal}) => this.lead(signal), {signal: this.stopping.signal})
       .catch((error: unknown) => {
         // No retry can help, for example because the user of Redis lacks a permission.
         console.error(error);
         process.exitCode = 1;
         process.kill(process.pid, 'SIGTERM');
       });
+  }
+
+  stop(): void {
+    this.stopping.abort();
   }
 
   private async lead(signal: AbortSignal): Promise<void> {

@@ -2,14 +2,14 @@ import {LeaderElection} from 'holdfast/election';
 import {once} from 'node:events';
 import {setTimeout as sleep} from 'node:timers/promises';
 
-import {getLocker} from './locker';
+import {campaign, getLocker} from './locker';
 
-/** Takes part in the election until server.ts closes the locker. */
+/** Takes part in the election until server.ts aborts `campaign`. */
 export function startElection(): void {
   const election = new LeaderElection(getLocker(), 'consumer', {onError: console.error});
   // Neither await nor return this promise. Next.js would wait for it, and serve no request.
   election
-    .run(({signal}) => consume(signal))
+    .run(({signal}) => consume(signal), {signal: campaign.signal})
     .catch((error: unknown) => {
       // No retry can help, for example because the user of Redis lacks a permission.
       console.error(error);

@@ -12,6 +12,7 @@ import {startRedis} from '../../support/servers/start-redis.js';
 import {until} from '../../support/until.js';
 import type {ExampleProcess} from './support/example-process.js';
 import {Example} from './support/example.js';
+import {expectLeaderToStopFirst, RESTART_SIGNALS} from './support/leader.js';
 import {startTraffic} from './support/traffic.js';
 import {START_COMPILED} from './support/web-server.js';
 
@@ -214,6 +215,12 @@ describe('the example with PostgreSQL', function () {
   });
 
   // This test comes last, because it changes the copy as the README tells its reader to.
+  for (const signal of RESTART_SIGNALS) {
+    it(`releases the lock of its leader first at ${signal}`, async () => {
+      await expectLeaderToStopFirst(await start(), {redis, election: 'invoices', signal});
+    });
+  }
+
   it('sells one seat twice in the same pause without the fencing token', async () => {
     const file = join(example.folder, 'src/fenced.ts');
     await writeFile(file, (await readFile(file, 'utf8')).replace('await claim(db, holder);', ''));

@@ -1,13 +1,17 @@
 // The work of the leader: it gives each ticket the next invoice number, without a gap or a repeat.
-import type {LeaderElection} from 'holdfast/election';
+import type {LeaderElection, Term} from 'holdfast/election';
 import type {Pool, PoolClient} from 'pg';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {fenced} from './fenced.ts';
 
-/** Takes part in the election until the locker closes. */
-export function numberInvoicesAsLeader(election: LeaderElection, pool: Pool): Promise<void> {
-  return election.run(async ({fence, signal}) => {
+/** Takes part in the election until `stopping` aborts. */
+export function numberInvoicesAsLeader(
+  election: LeaderElection,
+  pool: Pool,
+  stopping: AbortSignal,
+): Promise<void> {
+  async function lead({fence, signal}: Term): Promise<void> {
     console.log('This process is the leader');
     // A leader can be paused like any holder, so its transactions carry a fencing token too.
     const holder = {resources: [election.name], fence};
@@ -16,7 +20,9 @@ export function numberInvoicesAsLeader(election: LeaderElection, pool: Pool): Pr
       if (line === undefined) await sleep(1000, undefined, {signal});
       else console.log(line);
     }
-  });
+  }
+
+  return election.run(lead, {signal: stopping});
 }
 
 /** Resolves to a line for the log, or to undefined if every ticket has its invoice. */

@@ -18,7 +18,8 @@ beforeEach(() => {
   paid = new Set();
 });
 
-afterEach(() => Promise.all(lockers.map((locker) => locker.close())));
+// Without `waitMs`, `close` would wait for work that a failed test has left hanging.
+afterEach(() => Promise.all(lockers.map((locker) => locker.close({waitMs: 0}))));
 
 /** A locker on the shared Redis stands for one process. */
 function newLocker(): Locker {
