@@ -12,12 +12,12 @@ import {callsWithName} from './support/calls-with-name.js';
 const WORKER = fileURLToPath(new URL('workers/call-with-name.worker.js', import.meta.url));
 const WARNING = 'A name or key prefix contains "undefined"';
 
+async function printedBy(title: string, name: string): Promise<string> {
+  return (await promisify(execFile)(process.execPath, [WORKER, title, name])).stderr;
+}
+
 describe('a name that is built from `undefined`', () => {
   const together = concurrentTests({atATime: 2});
-
-  async function printedBy(title: string, name: string): Promise<string> {
-    return (await promisify(execFile)(process.execPath, [WORKER, title, name])).stderr;
-  }
 
   for (const title of Object.keys(callsWithName({send: async () => {}}))) {
     together(`gets a warning from ${title}`, async () => {

@@ -51,6 +51,47 @@ describe('a Redis that is killed, and restarted at once', () => {
   });
 });
 
+interface Client extends Disposable {
+  isReady(): boolean;
+  get(key: string): Promise<unknown>;
+  set(key: string, value: string): Promise<unknown>;
+}
+
+const ioredis = (options: object) => async (url: string) => {
+  const redis = new Redis(url, options).on('error', () => {});
+  return Object.assign(redis, {
+    isReady: () => redis.status === 'ready',
+    [Symbol.dispose]: () => redis.disconnect(),
+  });
+};
+
+const nodeRedis = (options: object) => async (url: string) => {
+  const redis = await createClient({url, ...options})
+    .on('error', () => {})
+    .connect();
+  return {
+    isReady: () => redis.isReady,
+    get: (key: string) => redis.get(key),
+    set: (key: string, value: string) => redis.set(key, value),
+    [Symbol.dispose]: () => redis.destroy(),
+  };
+};
+
+/** Returns whether a `SET` still runs when Redis is back, although its caller has given up. */
+async function runsLate(connect: (url: string) => Promise<Client>): Promise<boolean> {
+  await using server = await startRedis();
+  using client = await connect(server.url);
+  await client.get('connected');
+
+  await server.kill();
+  await until(() => !client.isReady());
+  await Promise.race([client.set('late', 'yes').catch(String), sleep(1000)]);
+  await server.restart();
+  await until(() => client.isReady());
+
+  return (await client.get('late')) !== null;
+}
+
 describe('a command that the application sends during an outage', () => {
   const text = section(PAGE, '## When Redis is slow or down').replaceAll(/\s+/g, ' ');
 
@@ -60,47 +101,6 @@ describe('a command that the application sends during an outage', () => {
       new RegExp(`\`(\\w+): (\\w+)\` for ${client}`).exec(text) ?? [];
     return {[name]: JSON.parse(value)};
   }
-
-  /** Returns whether a `SET` still runs when Redis is back, although its caller has given up. */
-  async function runsLate(connect: (url: string) => Promise<Client>): Promise<boolean> {
-    await using server = await startRedis();
-    using client = await connect(server.url);
-    await client.get('connected');
-
-    await server.kill();
-    await until(() => !client.isReady());
-    await Promise.race([client.set('late', 'yes').catch(String), sleep(1000)]);
-    await server.restart();
-    await until(() => client.isReady());
-
-    return (await client.get('late')) !== null;
-  }
-
-  interface Client extends Disposable {
-    isReady(): boolean;
-    get(key: string): Promise<unknown>;
-    set(key: string, value: string): Promise<unknown>;
-  }
-
-  const ioredis = (options: object) => async (url: string) => {
-    const redis = new Redis(url, options).on('error', () => {});
-    return Object.assign(redis, {
-      isReady: () => redis.status === 'ready',
-      [Symbol.dispose]: () => redis.disconnect(),
-    });
-  };
-
-  const nodeRedis = (options: object) => async (url: string) => {
-    const redis = await createClient({url, ...options})
-      .on('error', () => {})
-      .connect();
-    return {
-      isReady: () => redis.isReady,
-      get: (key: string) => redis.get(key),
-      set: (key: string, value: string) => redis.set(key, value),
-      [Symbol.dispose]: () => redis.destroy(),
-    };
-  };
 
   it('does not run later with the option that Production gives for ioredis', async () => {
     expect(await runsLate(ioredis(optionFor('ioredis')))).to.equal(false);
