@@ -41,6 +41,20 @@ describe('holdfast run, while it connects,', () => {
   });
 });
 
+describe('holdfast run, when it ends a command,', () => {
+  it('leaves the grace time to a clean-up that passes from process to process', async () => {
+    const {urls} = (await oneNode.get()).place;
+    // Each process starts the next one and exits, so that a look at all processes can miss both.
+    const relay = 'pass() { if [ $1 = 0 ]; then echo cleaned up; else pass $(($1 - 1)) & fi; }';
+    const script = `${relay}; trap 'pass 500; exit' TERM; sleep 60 & wait`;
+    const times = ['--max-hold', '500ms', '--ttl', '2m', '--grace', '30s'];
+
+    const one = holdfast(urls, ['run', newName(), ...times, '--shell', '--', script]);
+
+    expect([await one.ended, one.stdout]).to.deep.equal([124, 'cleaned up\n']);
+  });
+});
+
 describe('holdfast as the first process of a container', () => {
   it('does not wait for zombies when it ends a command', async function () {
     if (!canContain()) this.skip();

@@ -21,17 +21,26 @@ export function sendToGroup(group: number, signal: NodeJS.Signals | 0): boolean 
  */
 export function groupsOf(session: number): readonly number[] {
   if (!existsSync('/proc/self/stat')) return sendToGroup(session, 0) ? [session] : [];
-  const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
-  const groups = pids.flatMap((pid) => {
-    try {
-      // The file is "<pid> (<name>) <state> <parent> <group> <session> …", with any text as name.
-      const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-      const [state, , group, itsSession] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-      return Number(itsSession) === session && state !== 'Z' ? [Number(group)] : [];
-    } catch {
-      // The process has gone since the folder was read.
-      return [];
-    }
-  });
-  return [...new Set(groups)];
+  const seen = new Set<string>();
+  for (;;) {
+    const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name) && !seen.has(name));
+    const states = pids.map((pid) => stateOf(pid, session));
+    const groups = states.filter((state) => typeof state === 'number');
+    // A process that has ended since the folder was read may have left a child that is not listed.
+    if (groups.length > 0 || !states.includes('ended')) return [...new Set(groups)];
+    for (const pid of pids) seen.add(pid);
+  }
+}
+
+/** Returns the group of a process if that process is running in the session. */
+function stateOf(pid: string, session: number): number | 'ended' | 'elsewhere' {
+  try {
+    // The file is "<pid> (<name>) <state> <parent> <group> <session> …", with any text as name.
+    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+    const [state, , group, itsSession] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    if (Number(itsSession) !== session) return 'elsewhere';
+    return state === 'Z' ? 'ended' : Number(group);
+  } catch {
+    return 'ended';
+  }
 }
