@@ -1,6 +1,7 @@
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
+import {once} from 'node:events';
 import {Agent, get} from 'node:http';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {createClient} from 'redis';
@@ -51,6 +52,9 @@ describe('a Redis that is killed, and restarted at once', () => {
   });
 });
 
+/** After some seconds without Redis, ioredis pauses this long, and keeps the commands of that time. */
+const RECONNECT_MS = 2000;
+
 interface Client extends Disposable {
   isReady(): boolean;
   get(key: string): Promise<unknown>;
@@ -58,7 +62,11 @@ interface Client extends Disposable {
 }
 
 const ioredis = (options: object) => async (url: string) => {
-  const redis = new Redis(url, options).on('error', () => {});
+  const redis = new Redis(url, {...options, retryStrategy: () => RECONNECT_MS}).on(
+    'error',
+    () => {},
+  );
+  await once(redis, 'ready');
   return Object.assign(redis, {
     isReady: () => redis.status === 'ready',
     [Symbol.dispose]: () => redis.disconnect(),
@@ -85,7 +93,7 @@ async function runsLate(connect: (url: string) => Promise<Client>): Promise<bool
 
   await server.kill();
   await until(() => !client.isReady());
-  await Promise.race([client.set('late', 'yes').catch(String), sleep(1000)]);
+  await Promise.race([client.set('late', 'yes').catch(String), sleep(RECONNECT_MS / 4)]);
   await server.restart();
   await until(() => client.isReady());
 
@@ -95,23 +103,22 @@ async function runsLate(connect: (url: string) => Promise<Client>): Promise<bool
 describe('a command that the application sends during an outage', () => {
   const text = section(PAGE, '## When Redis is slow or down').replaceAll(/\s+/g, ' ');
 
-  /** Returns the option that Production gives for a client. */
-  function optionFor(client: string): object {
-    const [, name = '', value = ''] =
-      new RegExp(`\`(\\w+): (\\w+)\` for ${client}`).exec(text) ?? [];
-    return {[name]: JSON.parse(value)};
+  /** Returns the options that Production gives for a client. */
+  function optionsFor(client: string): object {
+    const [, options = ''] = new RegExp(`\`({[^\`]+})\` for ${client}`).exec(text) ?? [];
+    return JSON.parse(options.replaceAll(/\w+(?=:)/g, '"$&"'));
   }
 
-  it('does not run later with the option that Production gives for ioredis', async () => {
-    expect(await runsLate(ioredis(optionFor('ioredis')))).to.equal(false);
+  it('does not run later with the options that Production gives for ioredis', async () => {
+    expect(await runsLate(ioredis(optionsFor('ioredis')))).to.equal(false);
   });
 
-  it('does not run later with the option that Production gives for redis', async () => {
-    expect(await runsLate(nodeRedis(optionFor('`redis`')))).to.equal(false);
+  it('does not run later with the options that Production gives for redis', async () => {
+    expect(await runsLate(nodeRedis(optionsFor('`redis`')))).to.equal(false);
   });
 
   it('runs later without those options, even if `commandTimeout` has rejected it', async () => {
-    expect(await runsLate(ioredis({commandTimeout: 500}))).to.equal(true);
+    expect(await runsLate(ioredis({commandTimeout: 300, maxRetriesPerRequest: 0}))).to.equal(true);
     expect(await runsLate(nodeRedis({}))).to.equal(true);
   });
 });
@@ -126,6 +133,7 @@ describe('the shutdown that Production shows', () => {
     const redis = new Redis();
     const locker = new Locker(redis);
     const terminated = once(process, 'SIGTERM');
+    setInterval(() => {}, 1000); // Applications have timers that nobody stops.
     async function route({url}, response) {
       if (url === '/ping') return response.end();
       console.log('request');
@@ -162,6 +170,7 @@ describe('the shutdown that Production shows', () => {
       );
       for (const error of await Promise.all(clients))
         expect(error).to.include({code: 'ECONNREFUSED'});
+      await until(() => service.child.exitCode !== null, 20_000);
       expect(await service.exit).to.equal(0);
       expect(service.lines.length).to.be.at.most(2 * CONNECTIONS);
     } finally {

@@ -6,9 +6,10 @@ export function connectToRedis(): Redis {
     // Otherwise work can hang on a dead connection, and keep its lock meanwhile. The timeout also
     // cuts off blocking commands such as BLPOP, so send those with another client.
     socketTimeout: 5000,
-    // Your own commands fail with a MaxRetriesPerRequestError when the connection fails. Otherwise
-    // they would wait through an outage, and run long after their lock has expired. The client
-    // itself keeps reconnecting.
+    // With these two options, your own commands fail while there is no connection. Otherwise they
+    // would wait through an outage, and run after their lock has expired. The client itself keeps
+    // reconnecting.
+    enableOfflineQueue: false,
     maxRetriesPerRequest: 0,
   });
 
