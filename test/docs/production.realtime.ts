@@ -4,6 +4,7 @@ import {Redis} from 'ioredis';
 import {once} from 'node:events';
 import {Agent, get} from 'node:http';
 import {setTimeout as sleep} from 'node:timers/promises';
+import {runInThisContext} from 'node:vm';
 import {createClient} from 'redis';
 
 import {at} from '../support/nodes.js';
@@ -52,7 +53,7 @@ describe('a Redis that is killed, and restarted at once', () => {
   });
 });
 
-/** After some seconds without Redis, ioredis pauses this long, and keeps the commands of that time. */
+/** ioredis keeps the commands of a pause between two attempts. A long pause makes that case certain. */
 const RECONNECT_MS = 2000;
 
 interface Client extends Disposable {
@@ -106,7 +107,7 @@ describe('a command that the application sends during an outage', () => {
   /** Returns the options that Production gives for a client. */
   function optionsFor(client: string): object {
     const [, options = ''] = new RegExp(`\`({[^\`]+})\` for ${client}`).exec(text) ?? [];
-    return JSON.parse(options.replaceAll(/\w+(?=:)/g, '"$&"'));
+    return runInThisContext(`(${options})`);
   }
 
   it('does not run later with the options that Production gives for ioredis', async () => {

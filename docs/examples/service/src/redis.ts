@@ -7,10 +7,11 @@ export function connectToRedis(): Redis {
     // cuts off blocking commands such as BLPOP, so send those with another client.
     socketTimeout: 5000,
     // With these two options, your own commands fail while there is no connection. Otherwise they
-    // would wait through an outage, and run after their lock has expired. The client itself keeps
-    // reconnecting.
+    // would wait through an outage, and run after their lock has expired.
     enableOfflineQueue: false,
     maxRetriesPerRequest: 0,
+    // Locks work again as soon as Redis is back, so the client must not pause for seconds.
+    retryStrategy: () => 200,
   });
 
   // ioredis reports each failed attempt to reconnect. One line for each outage is enough.
