@@ -85,6 +85,8 @@ describe('a key of the application beside a lock', () => {
     announce: (name: string) => locker.using(name, (lock) => lock.announce('text')),
     guard: (name: string) => locker.using(name, ({guard}) => guard.run([['GET', 'stock']])),
     once: (name: string) => locker.once(name, () => 'result'),
+    runIfDue: (name: string) =>
+      locker.runIfDue(name, {windowMs: 1000, maxHoldMs: HOUR_MS}, () => {}),
     forget: (name: string) => locker.forget(name),
     tryStart: (name: string) => rateOf(name).tryStart(),
     start: (name: string) => rateOf(name).start(),
@@ -127,6 +129,7 @@ describe('a key of the application beside a lock', () => {
     readers: {work: ['steal', 'listAndForce'], refuse: ['read']},
     value: {work: ['listAndForce'], refuse: ['announce']},
     result: {refuse: ['once', 'forget']},
+    'last-run': {refuse: ['runIfDue']},
     'guarded-calls': {work: ['guard']},
     rate: {refuse: ['tryStart', 'start', 'pause', 'resume', 'reset']},
   };

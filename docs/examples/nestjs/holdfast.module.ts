@@ -29,7 +29,7 @@ function connect(): Redis {
 
 function createLocker(redis: Redis): Locker {
   const locker = new Locker(redis);
-  // Work that hangs throws nothing, so this event can be the only sign of it.
+  // This logs a lost lock at once, even if its work hangs and so throws nothing.
   locker.on('lost', ({error}) => console.error(error.message));
   return locker;
 }

@@ -15,6 +15,7 @@ export const callsWithName = (client: RedisClient): Readonly<Record<string, Call
   semaphore: (locker, name) => locker.semaphore(name, {permits: 2}),
   rateLimit: (locker, name) => locker.rateLimit(name, {limit: 1, windowMs: 1000}),
   once: (locker, name) => locker.once(name, () => 1),
+  runIfDue: (locker, name) => locker.runIfDue(name, {windowMs: 1000, maxHoldMs: 1000}, () => {}),
   forget: (locker, name) => locker.forget(name),
   inspect: (locker, name) => locker.inspect(name),
   watch: (locker, name) => locker.watch(name),

@@ -2,6 +2,7 @@ import {expect} from 'chai';
 import * as today from 'holdfast';
 import type {Lock, Locker, Permit} from 'holdfast';
 
+import {namesOf} from '../../support/listed.js';
 import {at} from '../../support/nodes.js';
 import {windowsOf} from '../../rate-limit/support/simulated-limit.js';
 import {MemoryNodes, type Process} from '../../support/memory-nodes.js';
@@ -87,6 +88,25 @@ for (const release of dataCompatibleReleases) {
           const {holder} = await before.run((locker) => locker.inspect('a'));
           expect(holder).to.have.property('acquiredAt');
           await now.run(() => stolen.release());
+        });
+
+        it('keep the runs of `runIfDue` and of the former recipe for cron apart', async () => {
+          const {clock} = memory;
+          const [before, now] = [start(old.version.Locker), start(today.Locker)];
+          const job = (work: () => Promise<unknown>): Promise<boolean> =>
+            now.run((locker) => locker.runIfDue('a', {windowMs: 1000, maxHoldMs: 60_000}, work));
+          const tryBefore = () => before.machine.run(() => before.locker.tryAcquire('a'));
+
+          const lock = await before.acquire();
+          expect(await job(async () => {})).to.equal(false);
+          await before.run(() => lock.release());
+          expect(await job(async () => expect(await tryBefore()).to.equal(undefined))).to.equal(
+            true,
+          );
+
+          // The record stays, and the old version neither minds it nor takes it for a lock.
+          expect(await before.run((locker) => namesOf(locker))).to.deep.equal([]);
+          expect(await clock.until(tryBefore())).to.include({isHeld: true});
         });
 
         it('take turns', async () => {

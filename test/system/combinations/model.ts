@@ -7,6 +7,7 @@ import {Looks} from './looks.js';
 import type {Rule, Violation} from './rules.js';
 import {Runs} from './runs.js';
 import {Starts} from './starts.js';
+import {Ticks} from './ticks.js';
 import {Troubles} from './troubles.js';
 
 /** What the model knows of its surroundings. */
@@ -30,6 +31,7 @@ export class Model {
   readonly violations: Violation[] = [];
   readonly runs: Runs = new Runs(this);
   readonly #holders: Holders = new Holders(this);
+  readonly ticks: Ticks = new Ticks(this);
   readonly starts: Starts = new Starts(this);
   readonly deadlines: Deadlines = new Deadlines(this);
   readonly looks: Looks = new Looks(this);

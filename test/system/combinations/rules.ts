@@ -42,6 +42,8 @@ export type Rule =
   | 'description'
   /** Work runs once for all who want its result. */
   | 'once'
+  /** A job has at most one run in a window, and its call says whether it has run. */
+  | 'job'
   /** No more calls start than a rate limit allows. */
   | 'rate'
   /** A call that does not wait starts if the rate limit allows it. */

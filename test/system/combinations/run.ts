@@ -38,10 +38,10 @@ const BRIEF_MS = 100;
 // By then a release has been repeated after a fault, and the wait queues have expired.
 const CLEANUP_MS = 60_000;
 
-// What may stay until its TTL is over: fencing tokens, results, announced texts, rate limits and
-// their receipts, processes and counted numbers.
+// What may stay until its TTL is over: fencing tokens, results, last runs, announced texts, rate
+// limits and their receipts, processes and counted numbers.
 const MAY_STAY =
-  /:(?:fence|guarded-calls|result|rate(?::\w+)?|value)(?::braces)?$|^holdfast:process:|^number /;
+  /:(?:fence|guarded-calls|last-run|result|rate(?::\w+)?|value)(?::braces)?$|^holdfast:process:|^number /;
 
 /** Runs a program in a world of its own, and judges it. */
 export async function run(program: Program, world: World): Promise<Result> {

@@ -253,6 +253,17 @@ const GUARDS_AND_ONCE: Endings = {
   ),
 };
 
+const JOB = {windowMs: 1000, maxHoldMs: 60_000};
+
+const JOBS: Endings = {
+  'a job that one of several calls runs': ({locker, rival}, name) =>
+    Promise.all([locker, locker, rival].map((each) => each.runIfDue(name, JOB, work))),
+  'a job that reaches its time limit': ({locker}, name) =>
+    locker.runIfDue(name, {...JOB, maxHoldMs: WORK_MS / 2}, work).catch((error: unknown) => {
+      if (!(error instanceof LockLostError)) throw error;
+    }),
+};
+
 const rateOf = ({locker}: Stage, name: string): RateLimit =>
   locker.rateLimit(name, {limit: 1, windowMs: 10 * WORK_MS});
 
@@ -304,6 +315,7 @@ export const TOPICS: Readonly<Record<string, Topic>> = {
   'locks that are released by force': {endings: FORCED, asksSilentNode: true, maxRounds: 30},
   'locks of holdfast/redlock': {endings: REDLOCK},
   'guards and once': {endings: GUARDS_AND_ONCE, needsOneNode: true},
+  jobs: {endings: JOBS},
   'rate limits': {endings: RATE_LIMITS, needsOneNode: true},
   'lockers that are closed': {endings: NEW_LOCKERS, asksSilentNode: true},
 };

@@ -15,6 +15,12 @@ const PATIENCE_MS = 40_000;
 /** What a process of the service prints when its term begins. */
 export const LEADS: RegExp = /^This process is the leader$/;
 
+/** Gives the cron job of a copy of the service a tick each second. */
+export async function reportEachSecond(example: Example): Promise<void> {
+  await example.edit('src/report.ts', /(?<=SCHEDULE = ')/, '* ');
+  await example.edit('src/report.ts', /(?<=WINDOW_MS = )[\d_]+/, '1000');
+}
+
 /** A process of docs/examples/service. */
 export interface Instance {
   readonly npm: ExampleProcess;

@@ -1,0 +1,230 @@
+// One call of `runIfDue`.
+//
+//   starting ── has the lock and the window ──▶ working ──▶ ending ── its lock is surely gone
+//       └────── skips, or fails ──────────────────────────────▲
+//
+// The promise: a tick is not lost in silence because Redis has failed. A call that finds the lock
+// busy returns false, so the holder must be somebody who runs, or throws. But if an outage lasts
+// from one tick to the next, the holder can be a call of the earlier tick that Redis has held up.
+// So a new call first clears up behind such calls of its own locker:
+//
+//   the call of the earlier tick         the new call
+//   is still starting                    makes that call throw, and waits for its end
+//   has a release without confirmation   waits for that release, and repeats it if it has failed
+//
+// The other machines may skip meanwhile, because the machine that is in their way has a call for
+// the new tick too.
+
+import {abortable, delay} from 'abort-controller-x';
+
+import type {Acquired, Acquirer} from '../acquire/acquirer.js';
+import {checkDone} from '../common/check.js';
+import {Deadline, onAbort} from '../common/deadline.js';
+import {outsideSections} from '../common/flow.js';
+import {QuorumError} from '../errors.js';
+import type {Issuer} from '../issuer.js';
+import type {Quorum} from '../lease/quorum.js';
+import type {Retries} from '../lease/retries.js';
+import {holdOf, type Lock} from '../lock/lock.js';
+import type {Job} from '../options/job.js';
+import type {Request} from '../options/request.js';
+import type {RunningSections} from '../sections/running-sections.js';
+import type {Work} from '../sections/section.js';
+import {Leftover} from './leftover.js';
+import type {RunRecord, RunRecords} from './run-records.js';
+
+export interface JobParts {
+  readonly quorum: Quorum;
+  readonly retries: Retries;
+  readonly acquirer: Acquirer;
+  readonly issuer: Issuer;
+  readonly sections: RunningSections;
+  readonly records: RunRecords;
+  /** `signal` aborts when the present caller is refused, and `begun` when the locker closes. */
+  readonly closing: {readonly signal: AbortSignal; readonly begun: AbortSignal};
+}
+
+/** A request outlasts the deadline by this much, or its "no reply" would hide the earlier errors. */
+const AFTER_DEADLINE_MS = 50;
+
+/** After an outage, Redis can grant the lock to a late copy of a request, which is released at once. */
+const LATE_COPIES_MS = 200;
+
+export class JobCall {
+  /** What the caller gets. After a loss of the lock, it rejects although the work goes on. */
+  readonly result: Promise<boolean>;
+  /** Resolves when this call can no longer keep the lock busy. */
+  readonly gone: Promise<void>;
+  readonly #parts: JobParts;
+  readonly #job: Job;
+  readonly #record: RunRecord;
+  readonly #startedAt: number;
+  /** Aborts when this call has to make way for the next tick. */
+  readonly #overtaken = new AbortController();
+  /** Resolves when the work and the first release have ended. Never rejects. */
+  readonly #ended: Promise<void>;
+  #state: 'starting' | 'working' | 'ending' = 'starting';
+  #leftover: Leftover | undefined;
+
+  /** Begins the call. `earlierCalls` are those of the same job and locker, the oldest first. */
+  constructor(parts: JobParts, job: Job, work: Work<unknown>, earlierCalls: Iterable<JobCall>) {
+    this.#parts = parts;
+    this.#job = job;
+    this.#record = parts.records.create(job);
+    this.#startedAt = parts.quorum.clock.now();
+    const heldUp = this.#overtake(earlierCalls);
+
+    let onLost!: (error: unknown) => void;
+    const lost = new Promise<never>((_, reject) => (onLost = reject));
+    const running = this.#run(work, heldUp, onLost);
+    this.result = Promise.race([lost, running]);
+    this.#ended = running.then(ignore).catch(ignore);
+    this.gone = this.#ended.then(() => this.#leftover?.gone);
+  }
+
+  /** Returns the calls of earlier ticks that Redis has held up, and tells them not to start. */
+  #overtake(earlierCalls: Iterable<JobCall>): readonly JobCall[] {
+    // Half a window is far more than a healthy Redis needs, and less than the time between ticks.
+    const thisTickFrom = this.#record.time - this.#job.windowMs / 2;
+    const heldUp: JobCall[] = [];
+    for (const call of earlierCalls) {
+      if (call.#record.time > thisTickFrom) break;
+      if (call.#state === 'starting') call.#overtaken.abort(call.#failure());
+      if (call.#state !== 'working') heldUp.push(call);
+    }
+    return heldUp;
+  }
+
+  get #leftMs(): number {
+    const {quorum, retries} = this.#parts;
+    return this.#startedAt + retries.askOnceMs - quorum.clock.now();
+  }
+
+  async #run(
+    work: Work<unknown>,
+    heldUp: readonly JobCall[],
+    onLost: (error: unknown) => void,
+  ): Promise<boolean> {
+    const {issuer} = this.#parts;
+    const lock = await issuer.tryAcquire(this.#job.request, {
+      tryAcquire: (request) => this.#tryAcquire(request, heldUp),
+    });
+    const hasRun = lock !== undefined && (await this.#runUnder(lock, work, onLost));
+    if (!hasRun) issuer.skipped(() => this.#job.request, 0);
+    return hasRun;
+  }
+
+  /** Resolves to undefined if the lock is busy. */
+  async #tryAcquire(request: Request, heldUp: readonly JobCall[]): Promise<Acquired | undefined> {
+    const {signal: closing} = this.#parts.closing;
+    for (const call of heldUp) await this.#persist(closing, () => call.#releaseAtEnd());
+
+    const acquired = await this.#ask(request);
+    if (acquired !== undefined || heldUp.length === 0) return acquired;
+    await this.#persist(closing, (ended) => delay(ended, LATE_COPIES_MS));
+    return this.#ask(request);
+  }
+
+  /**
+   * Asks for the lock until Redis answers. An overtaken call finishes this step, because only the
+   * step itself knows of its failed requests, and releases what they may have left behind.
+   */
+  async #ask(request: Request): Promise<Acquired | undefined> {
+    const {acquirer} = this.#parts;
+    const acquired = await acquirer.tryAcquire({...request, outlastsOutage: true}, this.#startedAt);
+    if (acquired === undefined) this.#overtaken.signal.throwIfAborted();
+    return acquired;
+  }
+
+  async #runUnder(
+    lock: Lock,
+    work: Work<unknown>,
+    onLost: (error: unknown) => void,
+  ): Promise<boolean> {
+    const hold = holdOf(lock);
+    // The claim is a part of the section, so that a locker which closes lets this tick have its run.
+    const section = this.#parts.sections.begin(lock);
+    let stopWatching: (() => void) | undefined;
+    try {
+      if (!(await this.#claimWindow(lock))) return false;
+      lock.assertHeld();
+      // Work that hangs throws nothing, so the caller is told at once. The section goes on, because
+      // a release would let the next run begin while this run is still stopping.
+      stopWatching = onAbort(lock.signal, () => hold.isDetached || onLost(lock.signal.reason));
+      checkDone('work', await section.enter(() => Promise.resolve(work(lock))));
+    } finally {
+      stopWatching?.();
+      section.endFlow();
+      await this.#release(lock);
+      section.end();
+    }
+    hold.throwIfLost();
+    return true;
+  }
+
+  /** Resolves to whether the window belongs to this call, which then counts as working. */
+  async #claimWindow(lock: Lock): Promise<boolean> {
+    const {records, issuer} = this.#parts;
+    try {
+      const isDue = await this.#persist(lock.signal, (signal) =>
+        records.claim(this.#record, this.#leftMs + AFTER_DEADLINE_MS, signal),
+      );
+      this.#overtaken.signal.throwIfAborted();
+      if (isDue) this.#state = 'working';
+      return isDue;
+    } catch (error) {
+      // A lost lock has had its event already.
+      if (!(error instanceof QuorumError)) throw error;
+      throw await issuer.failed(this.#job.request, this.#startedAt, error);
+    }
+  }
+
+  async #release(lock: Lock): Promise<void> {
+    const {quorum, closing} = this.#parts;
+    const {lease} = holdOf(lock);
+    this.#state = 'ending';
+    await outsideSections(() => lock.release());
+    if (lease.hasReleaseFailed) this.#leftover = new Leftover(lease, quorum, closing.begun);
+  }
+
+  /** Waits for the end of this call, and repeats a release that has failed. @throws {QuorumError} */
+  async #releaseAtEnd(): Promise<void> {
+    await this.#ended;
+    await this.#leftover?.release();
+  }
+
+  /** Repeats a step after failures of Redis, until the call is overtaken or at its deadline. */
+  async #persist<T>(signal: AbortSignal, step: (ended: AbortSignal) => Promise<T>): Promise<T> {
+    const {quorum, retries, acquirer} = this.#parts;
+    const signals = [signal, this.#overtaken.signal];
+    const deadline = new Deadline(
+      this.#leftMs,
+      signals,
+      () => this.#failure(),
+      quorum.nodes.gathering,
+    );
+    const {signal: ended} = deadline;
+    try {
+      ended.throwIfAborted();
+      return await retries.run(() => abortable(ended, step(ended)), {
+        signal: ended,
+        onFailure: (error) => acquirer.noteFailure(this.#job.request, error),
+      });
+    } finally {
+      deadline.close();
+    }
+  }
+
+  /** Returns the error that says why Redis has not served this call so far. */
+  #failure(): QuorumError {
+    const {quorum, acquirer} = this.#parts;
+    const {request} = this.#job;
+    const known = acquirer.failureSince(request, this.#startedAt) ?? quorum.outageError(request);
+    // Each call needs an error of its own, because the error gets the stack of its caller.
+    return known === undefined
+      ? quorum.pendingError(request.resources)
+      : quorum.errorFor(request.resources, known);
+  }
+}
+
+const ignore = (): void => {};
