@@ -23,6 +23,7 @@ import {Deadline, onAbort} from '../common/deadline.js';
 import {outsideSections} from '../common/flow.js';
 import {QuorumError} from '../errors.js';
 import type {Issuer} from '../issuer.js';
+import type {Lease} from '../lease/lease.js';
 import type {Quorum} from '../lease/quorum.js';
 import type {Retries} from '../lease/retries.js';
 import {holdOf, type Lock} from '../lock/lock.js';
@@ -126,12 +127,15 @@ export class JobCall {
   }
 
   /**
-   * Asks for the lock until Redis answers. An overtaken call finishes this step, because only the
-   * step itself knows of its failed requests, and releases what they may have left behind.
+   * Asks for the lock until Redis answers. An overtaken call finishes this step, because the step
+   * releases what its failed requests may have left behind.
    */
   async #ask(request: Request): Promise<Acquired | undefined> {
     const {acquirer} = this.#parts;
-    const acquired = await acquirer.tryAcquire({...request, outlastsOutage: true}, this.#startedAt);
+    const acquired = await acquirer.tryAcquire(
+      {...request, outlastsOutage: true, onUnconfirmed: (leases) => this.#leave(leases)},
+      this.#startedAt,
+    );
     if (acquired === undefined) this.#overtaken.signal.throwIfAborted();
     return acquired;
   }
@@ -180,11 +184,16 @@ export class JobCall {
   }
 
   async #release(lock: Lock): Promise<void> {
-    const {quorum, closing} = this.#parts;
     const {lease} = holdOf(lock);
     this.#state = 'ending';
     await outsideSections(() => lock.release());
-    if (lease.hasReleaseFailed) this.#leftover = new Leftover(lease, quorum, closing.begun);
+    if (lease.hasReleaseFailed) this.#leave([lease]);
+  }
+
+  /** Lets the next tick repeat the release of these leases. A waiter can report them twice. */
+  #leave(leases: readonly Lease[]): void {
+    const {quorum, closing} = this.#parts;
+    this.#leftover ??= new Leftover(leases, quorum, closing.begun);
   }
 
   /** Waits for the end of this call, and repeats a release that has failed. @throws {QuorumError} */

@@ -5,18 +5,19 @@ import type {Quorum} from '../lease/quorum.js';
 import type {Vote} from '../lease/vote.js';
 
 /**
- * The lock of a job whose release Redis has not confirmed. That release is repeated in the
+ * The leases of one call whose release Redis has not confirmed. Such a release is repeated in the
  * background, but with pauses, in which the next tick would take the lock for a run that goes on.
  */
 export class Leftover {
-  /** Resolves when the lock is released or must have expired, or when the locker closes. */
+  /** Resolves when the leases are released or must have expired, or when the locker closes. */
   readonly gone: Promise<void>;
-  readonly #lease: Lease;
+  readonly #leases: readonly Lease[];
   readonly #quorum: Quorum;
   #end!: () => void;
 
-  constructor(lease: Lease, quorum: Quorum, closing: AbortSignal) {
-    this.#lease = lease;
+  constructor(leases: readonly Lease[], quorum: Quorum, closing: AbortSignal) {
+    const keysMs = Math.max(...leases.map(({claim}) => claim.maxKeysMs));
+    this.#leases = leases;
     this.#quorum = quorum;
     this.gone = new Promise((resolve) => {
       this.#end = () => {
@@ -24,17 +25,21 @@ export class Leftover {
         stopListening();
         resolve();
       };
-      const timer = setTimeout(this.#end, Math.min(lease.claim.maxKeysMs, MAX_TIMER_MS));
+      const timer = setTimeout(this.#end, Math.min(keysMs, MAX_TIMER_MS));
       const stopListening = onAbort(closing, this.#end);
       unref(timer);
     });
     if (closing.aborted) this.#end();
   }
 
-  /** Sends the release again. @throws {QuorumError} */
+  /** Sends the releases again. @throws {QuorumError} */
   async release(): Promise<void> {
-    const vote = await new Promise<Vote>((onDecided) => this.#lease.release({onDecided}));
-    if (vote.outcome === 'failed') throw this.#quorum.error(vote, this.#lease.names);
+    await Promise.all(this.#leases.map((lease) => this.#releaseOne(lease)));
     this.#end();
+  }
+
+  async #releaseOne(lease: Lease): Promise<void> {
+    const vote = await new Promise<Vote>((onDecided) => lease.release({onDecided}));
+    if (vote.outcome === 'failed') throw this.#quorum.error(vote, lease.names);
   }
 }

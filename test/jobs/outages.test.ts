@@ -1,5 +1,6 @@
 // Outages that last for several ticks, in virtual time.
 import {expect} from 'chai';
+import type {LockerOptions} from 'holdfast';
 import type {MemoryRedis} from 'holdfast/testing';
 
 import {Dice} from '../support/dice.js';
@@ -29,6 +30,9 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   },
 };
 
+/** With the short `timeoutMs`, a call gives up long before the lock of a lost reply expires. */
+const LOCKERS: readonly LockerOptions[] = [{}, {timeoutMs: 2000}, {confirmRelease: false}];
+
 async function schedule({machine, locker}: Process, lateMs: number): Promise<TickCall[]> {
   const calls: Promise<TickCall>[] = [];
   await machine.sleep(lateMs);
@@ -47,8 +51,9 @@ describe('a job with a tick each second', () => {
       it(`runs each tick once or reports it, although ${title}: seed ${seed}`, async () => {
         const dice = new Dice(seed);
         const servers = nodes.all.slice(0, dice.pick([1, 1, 3]));
+        const options = LOCKERS[seed % LOCKERS.length];
         const machines = Array.from({length: dice.whole(1, 3)}, () =>
-          nodes.start({ttlMs: 10_000, random: dice.random}, servers),
+          nodes.start({...options, ttlMs: 10_000, random: dice.random}, servers),
         );
         for (const link of machines.flatMap(({links}) => links)) link.replies = {delayMs: 10};
         await nodes.clock.advance(1000 - (nodes.clock.wall() % 1000));

@@ -21,7 +21,12 @@ class WorkError extends Error {}
 
 export const job: Call<JobArgs> = {
   create(dice, setting) {
-    const {timeoutMs: _, holdAtLeastMs: __, ...options} = optionsOf(dice, setting);
+    const {
+      timeoutMs: _,
+      holdAtLeastMs: __,
+      confirmRelease: ___,
+      ...options
+    } = optionsOf(dice, setting);
     return {
       names: [dice.pick(NAMES)],
       windowMs: dice.pick([1000, 1000, 1000, 60_000]),
