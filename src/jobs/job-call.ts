@@ -190,10 +190,10 @@ export class JobCall {
     if (lease.hasReleaseFailed) this.#leave([lease]);
   }
 
-  /** Lets the next tick repeat the release of these leases. A waiter can report them twice. */
+  /** Lets the next tick repeat the release of these leases. */
   #leave(leases: readonly Lease[]): void {
     const {quorum, closing} = this.#parts;
-    this.#leftover ??= new Leftover(leases, quorum, closing.begun);
+    this.#leftover = new Leftover(leases, quorum, closing.begun);
   }
 
   /** Waits for the end of this call, and repeats a release that has failed. @throws {QuorumError} */
