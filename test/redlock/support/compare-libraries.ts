@@ -98,7 +98,7 @@ function report(
   {step, original, dropIn}: ComparedStep,
 ): string {
   return [
-    `SEED=${seed} npx mocha .cache/test/redlock/differential.test.js`,
+    `SEED=${seed} npm run test:file -- test/redlock/differential.test.ts`,
     `${className} on ${servers} server(s), without the steps that do not matter:`,
     ...earlier.map(
       ({startedAt, outcome}, index) =>

@@ -1,6 +1,6 @@
 // The whole table. To run some of its cells, select their titles:
 //
-//   npx mocha .cache/test/system/trouble/trouble.slow.js -g 'locker.once: .*, on a Cluster, at first'
+//   npm run test:file -- test/system/trouble/trouble.slow.ts -g 'locker.once: .*, on a Cluster, at first'
 //
 // The environment variable SEED chooses other distances, durations and earlier troubles. A cell
 // that fails prints its seed and its numbers, and fails in the same way when it runs alone.
