@@ -5,7 +5,7 @@ import {setTimeout as pass} from 'node:timers/promises';
 import {concurrentTests} from '../support/concurrent-tests.js';
 import {isGrowing} from '../support/is-growing.js';
 import {newName} from '../support/names.js';
-import {rejectionOf} from '../support/rejection.js';
+import {expectRejection} from '../support/rejection.js';
 import {requestsTo} from '../support/stats.js';
 import {untilSubscribed} from '../support/subscribed.js';
 import {cluster, oneNode, threeNodes, type Topology} from '../support/topologies.js';
@@ -127,7 +127,7 @@ describe('the number of requests to real servers', () => {
         (await other.inspect(name)).nodes.every(({token}) => token === lock.token),
       );
       // The servers learn the scripts of the wait queue, so that no request is counted twice.
-      await rejectionOf(locker.acquire(name, {timeoutMs: 300}));
+      await expectRejection(locker.acquire(name, {timeoutMs: 300}), 'LockTimeoutError');
       const before = await requestsTo(topology);
       const from = performance.now();
       const waiting = locker.using(name, () => {});

@@ -1,5 +1,5 @@
 import {expect} from 'chai';
-import {Locker, LockTimeoutError} from 'holdfast';
+import {Locker, LockLostError, LockTimeoutError} from 'holdfast';
 
 import {rejectionOf} from '../support/rejection.js';
 import {seededRandom, shuffle} from '../support/shuffle.js';
@@ -98,13 +98,14 @@ for (const layout of [oneNode, threeNodes, cluster]) {
       const lock = await lockers.one.acquire(names, {ttlMs: 60_000});
       await until(async () => {
         // Again and again: the slower servers of a quorum may get the key later than the first.
-        await Promise.all(
-          lockers.topology.direct.map((redis) => rejectionOf(redis.del(keyOf(names[1] ?? '')))),
+        // In a Cluster, all masters but one refuse the key.
+        await Promise.allSettled(
+          lockers.topology.direct.map((redis) => redis.del(keyOf(names[1] ?? ''))),
         );
-        await rejectionOf(lock.extend());
-        return lock.signal.aborted;
+        return (await rejectionOf(lock.extend())) instanceof LockLostError;
       });
 
+      expect(lock.signal.aborted).to.equal(true);
       expect(lock.isHeld).to.equal(false);
       await lock.release();
     });

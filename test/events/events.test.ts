@@ -5,7 +5,7 @@ import {subscribe, unsubscribe} from 'node:diagnostics_channel';
 import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
-import {rejectionOf} from '../support/rejection.js';
+import {expectRejection, rejectionOf} from '../support/rejection.js';
 import {clocksAhead} from '../support/time-jump.js';
 import {until} from '../support/until.js';
 import {nextWarning} from '../support/warning.js';
@@ -219,12 +219,12 @@ describe('the events of a locker', () => {
 
     const resource = newName();
     const lock = await locker.acquire(resource);
-    await rejectionOf(locker.acquire(resource, {timeoutMs: 1}));
+    await expectRejection(locker.acquire(resource, {timeoutMs: 1}), 'LockTimeoutError');
     await lock.extend();
     await lock.release();
     const lost = await locker.acquire(resource);
     await locker.forceRelease(resource);
-    await rejectionOf(lost.extend());
+    await expectRejection(lost.extend(), 'LockLostError');
     await locker.close();
     for (const name of NAMES) unsubscribe(`holdfast:${name}`, listener);
 
@@ -288,7 +288,10 @@ describe('the events of a locker, in virtual time', () => {
     for (const name of NAMES) caller.locker.on(name, (event) => ids.push((event as AnyEvent).id));
     const holder = await other.acquire();
 
-    await rejectionOf(caller.run((locker) => locker.acquire('a', {timeoutMs: 50})));
+    await expectRejection(
+      caller.run((locker) => locker.acquire('a', {timeoutMs: 50})),
+      'LockTimeoutError',
+    );
     const waiting = caller.machine.run(() => caller.locker.using('a', () => {}));
     await nodes.clock.advance(50);
     expect(waits).to.have.lengthOf(3);

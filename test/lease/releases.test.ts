@@ -1,6 +1,6 @@
 import {expect} from 'chai';
 
-import {rejectionOf} from '../support/rejection.js';
+import {expectRejection} from '../support/rejection.js';
 import {Numbers} from '../support/virtual/numbers.js';
 import {NAME, NAME_ELSEWHERE, Scene} from '../system/trouble/support/scene.js';
 
@@ -14,10 +14,11 @@ for (const topology of ['one node', 'three nodes'] as const) {
       const lock = await clock.until(locker.acquire(NAME));
       for (const server of servers) server.forgetConnections();
       // This call times out while the release is under way, and makes holdfast try new connections.
-      void rejectionOf(locker.tryAcquire(NAME_ELSEWHERE));
+      const timingOut = expectRejection(locker.tryAcquire(NAME_ELSEWHERE), 'QuorumError');
       await clock.advance(OPTIONS.nodeTimeoutMs / 2);
 
       expect(await clock.until(lock.release())).to.equal(true);
+      await clock.until(timingOut);
     });
 
     it('gives up after that time if Redis hangs', async () => {

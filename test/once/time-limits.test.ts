@@ -3,7 +3,7 @@ import {QuorumError, type OnceOptions} from 'holdfast';
 import {getEventListeners} from 'node:events';
 
 import {KEY, MemoryNodes, type Process} from '../support/memory-nodes.js';
-import {rejectionOf} from '../support/rejection.js';
+import {expectRejection, rejectionOf} from '../support/rejection.js';
 
 /** The timers of a timeout may add a few milliseconds. */
 const SLACK_MS = 5;
@@ -33,7 +33,7 @@ describe('the signal and the timeout of a caller of `once` on a distant server',
   it('end its wait when its turn to lead comes before the reply to its read', async () => {
     one.holdRepliesMs = 400;
     const leaving = new AbortController();
-    void rejectionOf(call({timeoutMs: 30}));
+    const leading = expectRejection(call({timeoutMs: 30}), 'QuorumError');
     await memory.clock.advance(2);
     const following = rejectionOf(call({signal: leaving.signal}));
     const last = call({});
@@ -42,6 +42,7 @@ describe('the signal and the timeout of a caller of `once` on a distant server',
     leaving.abort(new Error('left'));
     const {value, ms} = await timed(following);
 
+    await leading;
     expect(value).to.equal(leaving.signal.reason);
     expect(ms).to.be.below(SLACK_MS);
     expect(await memory.clock.until(last)).to.equal('own');
@@ -49,19 +50,21 @@ describe('the signal and the timeout of a caller of `once` on a distant server',
 
   it('end its wait for a read that it shares with a more patient caller', async () => {
     one.holdRepliesMs = 400;
-    void rejectionOf(call({timeoutMs: 30}));
+    const leading = expectRejection(call({timeoutMs: 30}), 'QuorumError');
     await memory.clock.advance(2);
     const leaving = new AbortController();
-    const following = one.machine.run(() => {
+    const following = one.machine.run(async () => {
       // This caller sends the read for both, and leaves before the turn to lead is passed on.
-      void rejectionOf(one.locker.once('a', work, {signal: leaving.signal}));
-      const calling = one.locker.once('a', work, {timeoutMs: 100});
+      const reading = one.locker.once('a', work, {signal: leaving.signal});
+      const calling = rejectionOf(one.locker.once('a', work, {timeoutMs: 100}));
       leaving.abort();
-      return rejectionOf(calling);
+      await expectRejection(reading, 'AbortError');
+      return calling;
     });
 
     const {value, ms} = await timed(following);
 
+    await leading;
     expect(value).to.be.an.instanceOf(QuorumError);
     expect(ms).to.be.below(100 + SLACK_MS);
   });

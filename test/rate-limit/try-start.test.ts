@@ -2,6 +2,7 @@ import {expect} from 'chai';
 import {Locker, LockerClosedError, QuorumError, type RedisClient} from 'holdfast';
 import {MemoryRedis} from 'holdfast/testing';
 
+import {at} from '../support/nodes.js';
 import {ownedTimers} from '../support/owned-timers.js';
 import {rejectionOf} from '../support/rejection.js';
 import {SimulatedLimit} from './support/simulated-limit.js';
@@ -40,6 +41,20 @@ describe('a call that does not wait for a rate limit', () => {
     expect(refused.resetAfterMs).to.be.closeTo(51_000, 20);
     await clock.advance(refused.resetAfterMs);
     expect(await clock.until(rate.tryStart({cost: 5}))).to.include({allowed: true, remaining: 0});
+  });
+
+  it('lets at most the limit start in any window, however often it is called', async () => {
+    using limit = new SimulatedLimit({limit: 3, windowMs: 1000});
+    const {rate} = limit.process();
+    const starts: number[] = [];
+
+    while (starts.length < 10) {
+      if ((await limit.clock.until(rate.tryStart())).allowed) starts.push(limit.clock.monotonic());
+      await limit.clock.advance(20);
+    }
+
+    const spansMs = starts.slice(3).map((start, index) => start - at(starts, index));
+    expect(Math.min(...spansMs)).to.be.at.least(1000);
   });
 
   it('has nothing left during a pause', async () => {

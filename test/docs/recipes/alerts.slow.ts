@@ -9,7 +9,7 @@ import {tmpdir} from 'node:os';
 import {read} from '../../support/pages/pages.js';
 import {freePort} from '../../support/servers/free-port.js';
 import {startRedis} from '../../support/servers/start-redis.js';
-import {rejectionOf} from '../../support/rejection.js';
+import {expectRejection} from '../../support/rejection.js';
 import {loadPackage} from './support/load-package.js';
 import {promtool} from './support/promtool.js';
 
@@ -97,7 +97,7 @@ async function exportedText(): Promise<string> {
   try {
     await using locker = new Locker(redis);
     await using _ = await locker.acquire('a');
-    await rejectionOf(locker.acquire('a', {timeoutMs: 10}));
+    await expectRejection(locker.acquire('a', {timeoutMs: 10}), 'LockTimeoutError');
     return await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
   } finally {
     instrumentation.disable();

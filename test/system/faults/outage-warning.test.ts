@@ -2,7 +2,7 @@ import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {Machine} from 'holdfast/testing';
 
-import {rejectionOf} from '../../support/rejection.js';
+import {expectRejection} from '../../support/rejection.js';
 import {Warnings} from '../../support/warning.js';
 import {REPLICA} from '../../support/virtual/refusals.js';
 import {VirtualServer} from '../../support/virtual/virtual-server.js';
@@ -18,7 +18,10 @@ describe('a locker with only one caller warns of an outage', () => {
       Object.assign(client, {isOneServer: false}),
     );
 
-    await rejectionOf(new Locker(clients).acquire(['a', 'b'], {timeoutMs: 3000}));
+    await expectRejection(
+      new Locker(clients).acquire(['a', 'b'], {timeoutMs: 3000}),
+      'QuorumError',
+    );
 
     expect(warnings.messages).to.have.lengthOf(1);
   });
@@ -32,7 +35,7 @@ describe('a locker with only one caller warns of an outage', () => {
       await machine.run(() => limit.tryStart());
       server.refusal = REPLICA;
 
-      await machine.run(() => rejectionOf(limit.tryStart({timeoutMs: 200})));
+      await machine.run(() => expectRejection(limit.tryStart({timeoutMs: 200}), 'QuorumError'));
       machine.freeze();
       await clock.sleep(800);
       machine.thaw();

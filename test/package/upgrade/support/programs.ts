@@ -6,7 +6,7 @@ import type * as redlock from 'holdfast/redlock';
 import type {Redis} from 'ioredis';
 import {subscribe} from 'node:diagnostics_channel';
 
-import {rejectionOf} from '../../../support/rejection.js';
+import {expectRejection, rejectionOf} from '../../../support/rejection.js';
 import {until} from '../../../support/until.js';
 import type {Version} from './version.js';
 
@@ -255,7 +255,7 @@ export const programs: Readonly<Record<string, Program>> = {
     }
     const lock = await locker.acquire('a');
     await lock.extend();
-    await rejectionOf(locker.acquire('a', {timeoutMs: 50}));
+    await expectRejection(locker.acquire('a', {timeoutMs: 50}), 'LockTimeoutError');
     await lock.release();
     await locker.acquire('b');
     await locker.forceRelease('b');
@@ -269,7 +269,7 @@ export const programs: Readonly<Record<string, Program>> = {
     locker.on('waiting', ({id, resources}) => seen.push(['waiting', typeof id, resources]));
     locker.on('waited', ({id, resources}) => seen.push(['waited', typeof id, resources]));
     await locker.acquire('a');
-    await rejectionOf(locker.acquire('a', {timeoutMs: 50}));
+    await expectRejection(locker.acquire('a', {timeoutMs: 50}), 'LockTimeoutError');
     return seen;
   },
 
@@ -556,7 +556,7 @@ export const programs: Readonly<Record<string, Program>> = {
     };
     await using locker = new Locker(client);
     await locker.acquire('a');
-    await rejectionOf(locker.acquire('a', {timeoutMs: 300}));
+    await expectRejection(locker.acquire('a', {timeoutMs: 300}), 'LockTimeoutError');
     if (channels.length === 0) throw new Error('`listen` is not called');
     return true;
   },
