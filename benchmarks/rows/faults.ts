@@ -25,11 +25,9 @@ const SUBJECTS = {
 /** The processes of a run mostly wait, so two cores are enough for this many. */
 const PARALLEL_RUNS = 4;
 
-export const FAULTS_METHOD: string = `${RUN_SETTINGS.contenders} processes compete for locks on
-  three Redis servers, while one kind of fault is applied again and again for
-  ${RUN_SETTINGS.faultsMs / 1000} s. A cell counts the runs in which a process began its work while
-  another one still took itself for the holder. The time for which a process was paused does not
-  count. The TTL is ${RUN_SETTINGS.ttlMs} ms. redlock-universal renews after four fifths of the
+export const FAULTS_METHOD: string = `For [the table of faults](../comparison.md#faults), each run
+  applies its fault again and again for ${RUN_SETTINGS.faultsMs / 1000} s.
+  The TTL is ${RUN_SETTINGS.ttlMs} ms. redlock-universal renews after four fifths of the
   TTL, which leaves it less time than its default TTL of 30 s would. All others renew after a third.
   The clients of the other libraries have
   \`enableOfflineQueue: false\`, \`maxRetriesPerRequest: 0\` and \`commandTimeout: 200\`, and redlock

@@ -39,18 +39,18 @@ type Figure = 'messages' | 'cpuUs' | 'connections' | 'perSecond' | 'handedOver' 
 export const growth: Row = {
   title: `${PROCESSES} processes compete for ${LOCKS} locks on Clusters of 3, 6 and 12 masters`,
   ownTable: [THIS_CHECKOUT.name, SHARDED.name, PEER],
-  method: `At each size, ${PROCESSES} processes compete for the same ${LOCKS} locks, which are spread
-    evenly over the masters. Each process has a task for each lock. A task holds its lock for
-    ${HOLD_MS} ms, and asks again ${PAUSE_MS} ms after the release, so that the lock passes to another
-    process with both libraries. Both use the Cluster client of ioredis with its default settings.
-    redis-semaphore renews no lock, and polls every ${POLL_MS} ms, which is its default; shorter
-    waits or rarer polls would lower its CPU time. Each run starts new processes, which compete for
-    ${TIMES.leadInMs / 1000} s and are then measured for ${TIMES.forMs / 1000} s. So the figures leave
-    out the first second or so, in which holdfast broadcasts even with the option. A figure is the
-    median of ${TURNS} runs. The pings between the servers and the CPU time of the idle Cluster do not
-    count. The three Clusters share one machine, on which more servers cost every library more, so
-    compare the columns. There are no replicas. With the option, a notification
-    would still go to each replica of its master.`,
+  method: `${PROCESSES} processes compete for ${LOCKS} locks, which are spread evenly over the masters.
+    Each process has a task for each lock. The task holds the lock for ${HOLD_MS} ms and then pauses
+    for ${PAUSE_MS} ms, so that another process gets the lock. Both libraries use the Cluster client
+    of ioredis. redis-semaphore polls every ${POLL_MS} ms, which is its default, and renews no lock.
+    Rarer polls would lower its CPU time.
+
+    A figure is the median of ${TURNS} runs. A run is measured for ${TIMES.forMs / 1000} s after a
+    warm-up of ${TIMES.leadInMs / 1000} s, because \`shardedNotifications\` needs about a second to
+    take effect. What an idle Cluster costs is subtracted.
+
+    All servers share one machine, so a larger Cluster costs every library more. Compare the libraries
+    at one size. The Clusters have no replicas, each of which would also get the notifications of its master.`,
   async measure(run) {
     await using small = await Servers.startCluster(3);
     await using medium = await Servers.startCluster(6);
