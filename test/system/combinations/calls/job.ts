@@ -17,6 +17,9 @@ export interface JobArgs extends Use {
 /** The model sees a run from its work on. By then, the call has had its lock for up to this long. */
 const CLAIM_MS = 15;
 
+/** A call that has got the lock, but not its window, waits this long at most for its release. */
+const RELEASE_MS = 4000;
+
 class WorkError extends Error {}
 
 export const job: Call<JobArgs> = {
@@ -35,6 +38,7 @@ export const job: Call<JobArgs> = {
       options,
     };
   },
+  deadlineMs: (askMs) => askMs + RELEASE_MS,
   claim: ({names, options}) => ({
     names,
     mode: 'writer',
