@@ -12,7 +12,8 @@ export class Deadlines {
 
   /** A call has its lock, begins its work, or ends. Only the first of these ends its wait. */
   waitEnds(entry: Entry): void {
-    if (this.#judged.has(entry)) return;
+    // The timers of a killed process stand still, so only another process can end its call.
+    if (this.#judged.has(entry) || entry.wasKilled) return;
     this.#judged.add(entry);
 
     const {troubles, surroundings} = this.#model;

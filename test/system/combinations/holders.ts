@@ -150,8 +150,9 @@ export class Holders {
   finish(): void {
     for (const entry of this.#model.entries) {
       if (entry.claim === undefined) continue;
-      if (entry.outcome === 'busy') this.#checkBusy(entry, entry.claim);
-      if (entry.outcome === 'timeout') this.#checkUnused(entry, entry.claim);
+      if (entry.outcome !== 'busy' && entry.outcome !== 'timeout') continue;
+      if (wasRefusedAtOnce(entry)) this.#checkBusy(entry, entry.claim);
+      else this.#checkUnused(entry, entry.claim);
     }
   }
 
@@ -211,9 +212,10 @@ export class Holders {
 
   /** Who does not wait is refused only if somebody else has the lock, or enough permits. */
   #checkBusy(entry: Entry, {mode, names, weight = 1, limit = 1}: Claim): void {
-    const holders = this.#rivals(entry).filter(({outcome, heldFrom, claim}) => {
+    const holders = this.#rivals(entry).filter((rival) => {
+      const {outcome, heldFrom, claim} = rival;
       // Who was refused at once never had any.
-      if (outcome === 'busy' && !this.#model.troubles.disturbed(entry)) return false;
+      if (wasRefusedAtOnce(rival) && !this.#model.troubles.disturbed(entry)) return false;
       // Who waits for several names has none of them, but readers let every writer go first that waits. Others may have had the
       // lock for a moment before they gave up, or are next.
       const isWaiting =
@@ -261,3 +263,7 @@ export class Holders {
     check(entry.endedAt);
   }
 }
+
+/** A `tryAcquire` with a timeout also ends with "busy", but has waited like any other caller. */
+const wasRefusedAtOnce = ({outcome, plan}: Entry): boolean =>
+  outcome === 'busy' && plan.waitsMs === 0;
