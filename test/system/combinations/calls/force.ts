@@ -36,12 +36,15 @@ export const steal: Call<StealArgs> = {
   },
 };
 
+/** A script that Redis does not know is sent again, and that copy can outlast the deadline. */
+const UNKNOWN_SCRIPT_MS = 500;
+
 /** Releases a lock from all holders, or from one. */
 export const forceRelease: Call<ForceReleaseArgs> = {
   create: (dice) => ({name: dice.pick(NAMES), isOne: dice.pick([true, false])}),
   takesFrom: ({name}) => [name],
   // To release one holder, it calls `inspect` first.
-  deadlineMs: (askMs, {isOne}) => (isOne ? 2 * askMs : askMs),
+  deadlineMs: (askMs, {isOne}) => (isOne ? 2 * askMs : askMs) + UNKNOWN_SCRIPT_MS,
   async run({me: {locker}}, {name, isOne}) {
     const {token, readers = []} = isOne ? await locker.inspect(name) : {};
     await locker.forceRelease(name, {token: readers[0]?.token ?? token});
