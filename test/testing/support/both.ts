@@ -76,9 +76,16 @@ async function outcomeOf(
   args: readonly string[],
 ): Promise<unknown> {
   try {
-    return await client.send(command, [...args]);
+    return withSafeDigits(await client.send(command, [...args]));
   } catch (error) {
     const {message} = error as Error;
     return `error: ${message.replace(/ script: .*$/s, '').replace(/, with args beginning with:.*$/s, '')}`;
   }
+}
+
+/** Beyond 2^53, the last digits of an integer depend on the version of the client that reads it. */
+function withSafeDigits(reply: unknown): unknown {
+  if (Array.isArray(reply)) return reply.map((each) => withSafeDigits(each));
+  const isInexact = typeof reply === 'number' && Math.abs(reply) > 2 ** 53;
+  return isInexact ? Number(reply.toPrecision(15)) : reply;
 }

@@ -2,7 +2,7 @@
 // closes nothing. The arguments are the kind of client and the port of a server.
 import {Locker} from 'holdfast';
 import {Cluster, Redis} from 'ioredis';
-import {once} from 'node:events';
+import {once, type EventEmitter} from 'node:events';
 import {createClient} from 'redis';
 
 import {newName} from '../../../support/names.js';
@@ -30,7 +30,7 @@ function open() {
 }
 
 const {client, hasEnded} = open();
-client.on('error', () => {});
+(client as EventEmitter).on('error', () => {});
 const locker = new Locker(client);
 await until(hasEnded);
 process.stdout.write('given up');
