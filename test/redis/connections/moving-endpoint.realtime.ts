@@ -1,11 +1,13 @@
-// Redis Cloud tells each connection that has asked for it when its endpoint moves, and the package
-// `redis` then connects a copy of that client. So no connection of holdfast may ask.
+// Redis Cloud tells each connection that has asked for it when its endpoint moves, and the client
+// then connects a copy of itself. So no connection of holdfast may ask.
 import {expect} from 'chai';
-import {Locker} from 'holdfast';
+import {Locker, type SupportedClient} from 'holdfast';
+import {Redis} from 'ioredis';
 import {once} from 'node:events';
 import {connect, createServer, type AddressInfo, type Socket} from 'node:net';
 import {createClient, createCluster, createSentinel, type RedisClientType} from 'redis';
 
+import {closing} from '../../support/clients/closing.js';
 import {SENTINEL_NAME, type Address} from '../../support/clients/place.js';
 import {concurrentTests} from '../../support/concurrent-tests.js';
 import {namesOf} from '../../support/listed.js';
@@ -33,7 +35,30 @@ async function startEndpoint(target: Address) {
   };
 }
 
-describe('no connection that holdfast opens with redis asks for news of a maintenance', () => {
+/** Makes holdfast open each kind of connection. `sent` has what each connection has sent. */
+async function expectOnlyClientAsks(
+  client: SupportedClient,
+  sent: ReadonlyMap<Socket, string>,
+  silence: () => Promise<unknown>,
+): Promise<void> {
+  const ofApplication = [...sent.keys()];
+  const hasSent = (text: string) => [...sent.values()].some((all) => all.includes(text));
+  await using replicated = new Locker(client, {replicas: 1, timeoutMs: PATIENCE_MS});
+  await using locker = new Locker(client, {timeoutMs: PATIENCE_MS});
+
+  await replicated.acquire('with replicas');
+  await until(() => hasSent('subscribe') || hasSent('SUBSCRIBE'), PATIENCE_MS);
+  // From now on, holdfast needs connections that stand in for the client.
+  silence().catch(() => {});
+  await locker.acquire('beside a silent client');
+  expect(await namesOf(locker, '')).to.have.lengthOf(2);
+
+  const asking = [...sent].filter(([, all]) => all.includes('MAINT_NOTIFICATIONS'));
+  expect(sent.size).to.be.at.least(ofApplication.length + 3);
+  expect(asking.map(([socket]) => ofApplication.includes(socket))).to.deep.equal([true]);
+}
+
+describe('no connection that holdfast opens asks for news of a maintenance', () => {
   const together = concurrentTests();
 
   for (const topology of TOPOLOGIES) {
@@ -54,22 +79,18 @@ describe('no connection that holdfast opens with redis asks for news of a mainte
       }[topology]() as RedisClientType;
       await client.on('error', () => {}).connect();
       await using _ = {[Symbol.asyncDispose]: async () => client.destroy()};
-      const ofApplication = [...endpoint.sent.keys()];
-      const hasSent = (text: string) =>
-        [...endpoint.sent.values()].some((all) => all.includes(text));
-      await using replicated = new Locker(client, {replicas: 1, timeoutMs: PATIENCE_MS});
-      await using locker = new Locker(client, {timeoutMs: PATIENCE_MS});
 
-      await replicated.acquire('with replicas');
-      await until(() => hasSent('subscribe') || hasSent('SUBSCRIBE'), PATIENCE_MS);
-      // From now on, holdfast needs connections that stand in for the client.
-      client.blPop('never', 0).catch(() => {});
-      await locker.acquire('beside a silent client');
-      expect(await namesOf(locker, '')).to.have.lengthOf(2);
-
-      const asking = [...endpoint.sent].filter(([, all]) => all.includes('MAINT_NOTIFICATIONS'));
-      expect(endpoint.sent.size).to.be.at.least(ofApplication.length + 3);
-      expect(asking.map(([socket]) => ofApplication.includes(socket))).to.deep.equal([true]);
+      await expectOnlyClientAsks(client, endpoint.sent, () => client.blPop('never', 0));
     });
   }
+
+  together('beside a client of ioredis', async () => {
+    await using servers = await Servers.start({topology: 'server', isSecured: false});
+    using endpoint = await startEndpoint(servers.master);
+    const client = new Redis(endpoint.address);
+    using _ = closing(() => client.disconnect());
+    await client.ping();
+
+    await expectOnlyClientAsks(client, endpoint.sent, () => client.blpop('never', 0));
+  });
 });
