@@ -67,7 +67,7 @@ export class JobCall {
   #state: 'starting' | 'working' | 'ending' = 'starting';
   #leftover: Leftover | undefined;
 
-  /** Begins the call. `earlierCalls` are those of the same job and locker, the oldest first. */
+  /** Begins the call. `earlierCalls` are the locker's calls for the same job, the oldest first. */
   constructor(parts: JobParts, job: Job, work: Work<unknown>, earlierCalls: Iterable<JobCall>) {
     this.#parts = parts;
     this.#job = job;

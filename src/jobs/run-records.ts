@@ -26,7 +26,7 @@ const EARLY_MS = 500;
 // would let the record of a clock that is far ahead stop the job for longer.
 const MAX_BEHIND_MS = 3_600_000;
 
-/** The record that one call wants to store. */
+/** What a call of `runIfDue` stores in Redis to claim its window. */
 export interface RunRecord {
   readonly name: string;
   readonly time: number;
