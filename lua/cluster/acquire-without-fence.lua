@@ -4,8 +4,12 @@
 -- KEYS[1]  the lock
 -- ARGV[1]  ttlMs: TTL of the lock
 -- ARGV[2]  its token
+-- ARGV[n]  the expected masters (see src/protocol/recovery.ts)
 -- Returns  {DONE}; or a list with a number below 0: how long somebody else still holds the lock
---
+if not string.find(ARGV[#ARGV], tostring(redis), 1, true) then
+  -- @include recovery/check
+end
+
 -- @include prolong protocol/replies
 local lock = KEYS[1]
 local ttlMs, token = ARGV[1], ARGV[2]

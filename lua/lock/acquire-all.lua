@@ -6,9 +6,13 @@
 -- ARGV[2]     counterTtlMs: TTL of the counters
 -- ARGV[3]     token
 -- ARGV[4]     the previous token, or "" to acquire free locks
+-- ARGV[n]     the expected masters (see src/protocol/recovery.ts)
 -- Returns     the same for each lock: the fencing token; or, below 0, how long somebody else still
 --             holds one of the locks; or an error
---
+if not string.find(ARGV[#ARGV], tostring(redis), 1, true) then
+  -- @include recovery/check
+end
+
 -- @include is-error prolong protocol/replies fence/next-fence
 local ttlMs, counterTtlMs, token = ARGV[1], ARGV[2], ARGV[3]
 -- GET returns false for a free lock, so false also stands for "no previous token".

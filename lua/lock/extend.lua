@@ -5,23 +5,28 @@
 -- ARGV[1]     ttlMs: the minimum TTL from now on
 -- ARGV[2]     counterTtlMs: TTL of the counters
 -- ARGV[3..n]  for each lock: its token
--- Returns     for each lock: DONE; or NOT_OWNED or STOLEN, with nothing changed
---
+-- ARGV[n+1]   the expected masters (see src/protocol/recovery.ts)
+-- Returns     for each lock: its count, which a reclaim needs, or DONE without a counter; or
+--             NOT_OWNED or STOLEN, with nothing changed
+if not string.find(ARGV[#ARGV], tostring(redis), 1, true) then
+  -- @include recovery/check
+end
+
 -- @include prolong fence/keep-counter
 local ttlMs, counterTtlMs = ARGV[1], ARGV[2]
 
-local function extend(lock, counter, token, owner)
+local function extend(lock, counter, token, owner, count)
   local isOwned = owner == token
   if isOwned then
     prolong(lock, ttlMs)
     if counter then keepCounter(counter, counterTtlMs) end
-    return DONE
+    return math.max(DONE, count or DONE)
   end
   -- @include protocol/replies
   return notOwnedReply(owner)
 end
 
-local lockCount = #ARGV - 2
+local lockCount = #ARGV - 3
 local hasCounters = #KEYS > lockCount
 -- One MGET is faster than a GET for each lock, and does not fail for a key of another type.
 local values = redis.call('MGET', unpack(KEYS))
@@ -30,6 +35,6 @@ for i = 1, lockCount do
   local at = hasCounters and 2 * i - 1 or i
   local lock, counter = KEYS[at], hasCounters and KEYS[at + 1]
   local token, owner = ARGV[i + 2], values[at]
-  replies[i] = extend(lock, counter, token, owner)
+  replies[i] = extend(lock, counter, token, owner, hasCounters and tonumber(values[at + 1]))
 end
 return replies

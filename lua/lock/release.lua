@@ -3,6 +3,7 @@
 --
 -- KEYS[1..n]  for each lock: its key, its wait queue and its fencing counter
 -- ARGV[1..n]  for each lock: its token
+-- ARGV[n+1]   the expected masters (see src/protocol/recovery.ts)
 -- Returns     for each lock: NOBODY_WAITS, GRANTED or NOTIFIED if it was released; otherwise
 --             NOT_OWNED or STOLEN. A single number is not put into a list, because clients read a
 --             number faster
@@ -15,7 +16,15 @@ local function release(lock, queue, counter, token)
 
   -- Most releases have returned by now, without the cost of creating these functions.
   -- @include protocol/replies queue/pass-on
-  if owner == token then return passOn(lock, queue, counter) end
+  if owner == token then
+    if not string.find(ARGV[#ARGV], tostring(redis), 1, true) then
+      -- An unexpected master may lack a later holder. Without the counter, the waiter has to
+      -- confirm the lock with a request, which waits for the end of a pause.
+      -- @include recovery/expected
+      if refusalUnless(ARGV[#ARGV]) then return passOn(lock, queue) end
+    end
+    return passOn(lock, queue, counter)
+  end
   redis.pcall('HDEL', queue, token)
   return notOwnedReply(owner)
 end
@@ -24,11 +33,11 @@ end
 -- Otherwise changes nothing, and returns nil.
 local function releaseTogether()
   local lockKeys, queueKeys, replies = {}, {}, {}
-  for i = 1, #ARGV do lockKeys[i], queueKeys[i] = KEYS[3 * i - 2], KEYS[3 * i - 1] end
+  for i = 1, #KEYS / 3 do lockKeys[i], queueKeys[i] = KEYS[3 * i - 2], KEYS[3 * i - 1] end
   if redis.call('EXISTS', unpack(queueKeys)) > 0 then return nil end
 
   local owners = redis.call('MGET', unpack(lockKeys))
-  for i = 1, #ARGV do
+  for i = 1, #KEYS / 3 do
     if owners[i] ~= ARGV[i] then return nil end
     replies[i] = NOBODY_WAITS
   end
@@ -36,7 +45,7 @@ local function releaseTogether()
   return replies
 end
 
-local replies = #ARGV > 2 and releaseTogether()
+local replies = #KEYS > 6 and releaseTogether()
 if replies then return replies end
 
 replies = {}

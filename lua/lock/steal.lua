@@ -4,8 +4,12 @@
 -- ARGV[1]     ttlMs: TTL of the locks
 -- ARGV[2]     counterTtlMs: TTL of the counters
 -- ARGV[3..n]  for each lock: the new token, and how many fencing tokens to issue
+-- ARGV[n+1]   the expected masters (see src/protocol/recovery.ts)
 -- Returns     for each lock: its last fencing token, or an error
---
+if not string.find(ARGV[#ARGV], tostring(redis), 1, true) then
+  -- @include recovery/check
+end
+
 -- @include is-error prolong protocol/token protocol/notification fence/next-fence
 local ttlMs, counterTtlMs = ARGV[1], ARGV[2]
 

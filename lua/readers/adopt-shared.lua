@@ -5,8 +5,12 @@
 -- ARGV[1]     ttlMs: TTL of the permits
 -- ARGV[2]     counterTtlMs: TTL of the counters
 -- ARGV[3..n]  for each lock: its token, and the previous token
+-- ARGV[n+1]   the expected masters (see src/protocol/recovery.ts)
 -- Returns     for each lock: a fencing token; NOT_OWNED, with nothing changed; or an error
---
+if not string.find(ARGV[#ARGV], tostring(redis), 1, true) then
+  -- @include recovery/check
+end
+
 -- @include is-error server-ms prolong protocol/token protocol/replies readers/members readers/join
 local ttlMs, counterTtlMs = ARGV[1], ARGV[2]
 

@@ -6,8 +6,13 @@
 -- ARGV[1]     ttlMs: the minimum TTL from now on
 -- ARGV[2]     counterTtlMs: TTL of the counters
 -- ARGV[3..n]  for each lock: its token
--- Returns     for each lock: DONE; or NOT_OWNED or STOLEN, with nothing changed
---
+-- ARGV[n+1]   the expected masters (see src/protocol/recovery.ts)
+-- Returns     for each lock: its count, which a reclaim needs, or DONE without a counter; or
+--             NOT_OWNED or STOLEN, with nothing changed
+if not string.find(ARGV[#ARGV], tostring(redis), 1, true) then
+  -- @include recovery/check
+end
+
 -- @include server-ms prolong protocol/token protocol/replies fence/keep-counter readers/members
 local ttlMs, counterTtlMs = ARGV[1], ARGV[2]
 
@@ -19,11 +24,12 @@ local function extendShared(lock, readers, counter, token)
   prolong(lock, ttlMs)
   prolong(readers, ttlMs)
   prolongMembers(readers, members, ttlMs)
-  if counter then keepCounter(counter, counterTtlMs) end
-  return DONE
+  if not counter then return DONE end
+  keepCounter(counter, counterTtlMs)
+  return math.max(DONE, readCounter(counter) or DONE)
 end
 
-local lockCount = #ARGV - 2
+local lockCount = #ARGV - 3
 local hasCounters = #KEYS > 2 * lockCount
 local replies = {}
 for i = 1, lockCount do

@@ -85,6 +85,11 @@ export class Clock {
     this.#aheadMs = clocks.wall() - monotonicMs;
   }
 
+  /** Returns a time without the steps of the wall clock, for a wait that must not end early. */
+  monotonic(): number {
+    return this.#clocks.monotonic();
+  }
+
   now(): number {
     const monotonicMs = this.#clocks.monotonic();
     const wallMs = this.#clocks.wall();

@@ -31,8 +31,8 @@ export interface GuardedCallOptions {
   readonly identity: readonly string[];
   /** The arguments of the user's script. */
   readonly args: readonly string[];
-  /** Marks the lock as lost because the node replied that its token does not own it. */
-  readonly denied: (isStolen: boolean) => void;
+  /** Reclaims the lock or reports its loss, after the node has said that the token is no owner. */
+  readonly foundGone: (isStolen: boolean) => Promise<void>;
 }
 
 /** The statuses of guard.lua that are above 0. */
@@ -63,7 +63,7 @@ export class GuardedCall {
 
   /** Returns the reply of the user's script. */
   async run(): Promise<unknown> {
-    const {node, lock, denied} = this.#options;
+    const {node, lock, foundGone} = this.#options;
     for (;;) {
       if (this.#unknown !== undefined && lock.remainingMs === 0) throw this.#unknown;
       lock.assertHeld();
@@ -80,7 +80,7 @@ export class GuardedCall {
       if (status === STATUS.done) return value;
       if (status === STATUS.failed) throw node.error(new Error(String(value)));
       const isOwned = status === STATUS.unrecorded || status === STATUS.expired;
-      if (!isOwned) denied(status === REPLY.stolen);
+      if (!isOwned) await foundGone(status === REPLY.stolen);
       if (this.#unknown !== undefined) throw this.#repeatedError(this.#unknown);
       if (status === STATUS.unrecorded) return value;
     }

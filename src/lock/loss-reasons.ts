@@ -6,7 +6,7 @@ import type {Request} from '../options/request.js';
 
 export const LOSS = {
   notOwned:
-    'Redis says that its token does not own it: it was released by force, deleted or has expired. Unless somebody has released it on purpose, check that Redis does not evict keys, and has not restarted or failed over',
+    'Redis says that its token does not own it: it was released by force, deleted or has expired. Unless somebody has released it on purpose, check that Redis does not evict keys, and that nothing flushes it',
   stolen: 'it was stolen: another caller has taken it over',
   notExtended: 'it could not be extended in time',
   released: 'it was released',

@@ -23,6 +23,7 @@ export interface Instruments {
   readonly failed: Counter;
   readonly lost: Counter;
   readonly skipped: Counter;
+  readonly recoveryPauses: Counter;
   readonly rateLimitWaiting: UpDownCounter;
   readonly rateLimitWait: Histogram;
   readonly rateLimitStarted: Counter;
@@ -56,6 +57,11 @@ export function createInstruments(meter: Meter): Instruments {
     failed: counter('holdfast.failed', 'Locks that could not be acquired'),
     lost: counter('holdfast.lost', 'Locks that were lost'),
     skipped: counter('holdfast.skipped', 'Sections that found their lock busy', '{call}'),
+    recoveryPauses: counter(
+      'holdfast.recovery.pauses',
+      'Pauses in which Redis has granted no lock, because it may have lost some',
+      '{pause}',
+    ),
     rateLimitWaiting: gauge(
       'holdfast.rate_limit.waiting',
       'Callers that wait for a rate limit now',

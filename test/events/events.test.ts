@@ -270,7 +270,7 @@ describe('the events of a locker', () => {
   it('refuse an event that does not exist, and a listener that is not a function', () => {
     expect(() => locker.on('lots' as 'lost', () => {})).to.throw(
       TypeError,
-      'Expected `event` to be one of waiting, waited, acquired, failed, extended, released, lost, skipped, rateLimit:waiting, rateLimit:started, rateLimit:failed, rateLimit:refused, got "lots"',
+      'Expected `event` to be one of waiting, waited, acquired, failed, extended, released, lost, skipped, rateLimit:waiting, rateLimit:started, rateLimit:failed, rateLimit:refused, recovery:paused, got "lots"',
     );
     expect(() => locker.on('lost', undefined as never)).to.throw(TypeError, 'listener');
   });

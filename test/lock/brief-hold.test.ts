@@ -48,7 +48,9 @@ describe('the release after a brief hold', () => {
     };
 
     // A release whose script Redis lacks would be sent again after the block.
-    await nodes.clock.until(locker.using('warm-up', {holdAtLeastMs: 10}, () => {}));
+    await nodes.clock.until(
+      machine.run(() => locker.using('warm-up', {holdAtLeastMs: 10}, () => {})),
+    );
     const holding = machine.run(holdBriefly);
     await nodes.clock.advance(1500);
     machine.thaw();

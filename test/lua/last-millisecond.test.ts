@@ -26,7 +26,11 @@ describe('a script during which a millisecond ends', () => {
   }
 
   const addReader = (token: string): Promise<unknown> =>
-    run(scripts.acquireShared, [LOCK, COUNTER, READERS, QUEUE], ['5000', '60000', token, '', '-']);
+    run(
+      scripts.acquireShared,
+      [LOCK, COUNTER, READERS, QUEUE],
+      ['5000', '60000', token, '', '-', 'any'],
+    );
 
   it('keeps the other readers when one is released with 1 ms left to hold', async () => {
     await addReader('stays');

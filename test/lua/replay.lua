@@ -26,7 +26,7 @@ end
 
 -- Returns the globals of a script. Like Dragonfly and Garnet, they include `unpack` of Lua 5.1.
 local function globalsFor(call, send)
-  local redis = {pcall = send}
+  local redis = setmetatable({pcall = send}, {__tostring = function() return call.address end})
   function redis.call(...)
     local reply = send(...)
     if type(reply) == 'table' and reply.err then error(reply) end

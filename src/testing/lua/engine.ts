@@ -21,6 +21,13 @@ export interface Script {
   readonly index: number;
 }
 
+/** The node for which a script runs. */
+interface Host {
+  readonly execute: Execute;
+  /** What `tostring(redis)` returns. */
+  readonly luaAddress: string;
+}
+
 // Pseudo-indexes from lua.h, which address these two tables as if they were on the stack.
 const REGISTRY = -10_000;
 const GLOBALS = -10_002;
@@ -43,13 +50,14 @@ export class LuaEngine {
   /** The registry index of the Lua function that formats a number as an argument of a command. */
   readonly #formatNumber: number;
   #execute: Execute = () => null;
+  #luaAddress = '';
 
   constructor() {
     const api = this.#api;
     const state = this.#state;
     api.luaL_openlibs(state);
-    // Call ENVIRONMENT with `redis.call`, `redis.pcall`, `redis.sha1hex`, `string.format` and
-    // `tonumber`.
+    // Call ENVIRONMENT with `redis.call`, `redis.pcall`, `redis.sha1hex`, `string.format`,
+    // `tonumber` and the address of the table `redis`.
     this.#load(ENVIRONMENT, '=redis');
     this.#pushFunction((caller) => {
       const reply = this.#call(caller);
@@ -66,7 +74,11 @@ export class LuaEngine {
     });
     this.#pushFunction(this.#format());
     this.#pushFunction(this.#toNumber());
-    api.lua_call(state, 5, 4);
+    this.#pushFunction((caller) => {
+      this.#stack.push(caller, this.#luaAddress);
+      return 1;
+    });
+    api.lua_call(state, 6, 4);
     // Of the four results, the last two are popped here. `VARIABLES` and `HANDLER` remain.
     this.#formatNumber = api.luaL_ref(state, REGISTRY);
     api.lua_replace(state, GLOBALS);
@@ -91,11 +103,12 @@ export class LuaEngine {
     {sha1, index}: Script,
     keys: readonly string[],
     args: readonly string[],
-    execute: Execute,
+    {execute, luaAddress}: Host,
   ): Reply {
     const api = this.#api;
     const state = this.#state;
     this.#execute = execute;
+    this.#luaAddress = luaAddress;
     try {
       this.#setVariable('KEYS', keys);
       this.#setVariable('ARGV', args);

@@ -6,11 +6,12 @@
  * globals for scripts, and a function that formats a number as an argument of a command.
  */
 export const ENVIRONMENT = `
-local callCommand, pcallCommand, sha1hex, format, tonumber = ...
+local callCommand, pcallCommand, sha1hex, format, tonumber, addressOfRedis = ...
 string.format = format
 
-local function readonly(table)
+local function readonly(table, toString)
   return setmetatable({}, {
+    __tostring = toString,
     __index = table,
     __newindex = function() error('Attempt to modify a readonly table', 2) end,
     __metatable = false,
@@ -56,7 +57,7 @@ variables.redis = readonly({
   LOG_VERBOSE = 1,
   LOG_NOTICE = 2,
   LOG_WARNING = 3,
-})
+}, addressOfRedis)
 
 -- Formats an error as Redis does, with the line of the script. The engine fills in <sha1>.
 local getinfo = debug.getinfo

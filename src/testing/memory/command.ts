@@ -1,6 +1,15 @@
 import type {Keyspace} from './keyspace.js';
 import {notAnInteger, ReplyError, type Reply} from './reply.js';
 
+/** One life of a node, from its start to its crash. */
+export interface ServerProcess {
+  readonly runId: string;
+  /** The time of the start, in milliseconds. */
+  readonly startedAt: number;
+  /** The ID of the replication that the process has followed before its promotion, or zeros. */
+  readonly formerReplicationId: string;
+}
+
 /** The state of a node that commands use. */
 export interface Server {
   readonly keys: Keyspace;
@@ -10,8 +19,8 @@ export interface Server {
   subscribers(channel: string): number;
   /** Returns the system time in microseconds. */
   microseconds(): number;
-  /** Returns a random id, which changes with each restart. */
-  runId(): string;
+  /** Returns what `INFO` says of the present process. */
+  process(): ServerProcess;
 }
 
 /** A Redis command, with the minimum and maximum number of its arguments. */

@@ -7,10 +7,16 @@ let engine: LuaEngine | undefined;
 /** Returns the engine that all nodes share, so that a script is compiled once. */
 const lua = (): LuaEngine => (engine ??= new LuaEngine());
 
+let lastAddress = 0;
+
+/** Returns what `tostring(redis)` is in a new process, which real servers place at random. */
+const newLuaAddress = (): string => `table: 0x${(lastAddress += 1).toString(16).padStart(12, '0')}`;
+
 /** The script cache of one node. */
 export class Scripts {
   readonly #execute: Execute;
   readonly #known = new Map<string, Script>();
+  #luaAddress = newLuaAddress();
 
   /** @param execute runs the commands that scripts pass to `redis.call`. */
   constructor(execute: Execute) {
@@ -46,6 +52,7 @@ export class Scripts {
 
   /** Removes every script, as a restart of a server does. */
   clear(): void {
+    this.#luaAddress = newLuaAddress();
     this.#known.clear();
   }
 
@@ -61,6 +68,9 @@ export class Scripts {
     if (keys > rest.length) {
       throw new ReplyError("ERR Number of keys can't be greater than number of args");
     }
-    return lua().run(script, rest.slice(0, keys), rest.slice(keys), this.#execute);
+    return lua().run(script, rest.slice(0, keys), rest.slice(keys), {
+      execute: this.#execute,
+      luaAddress: this.#luaAddress,
+    });
   }
 }

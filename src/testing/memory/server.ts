@@ -14,7 +14,18 @@ export const serverCommands: Commands = {
     return [String(Math.floor(microseconds / 1e6)), String(microseconds % 1e6)];
   }),
   INFO: command([0, UNLIMITED], (server) => {
-    return `# Server\r\nredis_version:7.0.0\r\nrun_id:${server.runId()}\r\n`;
+    const {runId, startedAt, formerReplicationId} = server.process();
+    const uptime = Math.floor(server.microseconds() / 1e6) - Math.floor(startedAt / 1000);
+    return [
+      '# Server',
+      'redis_version:7.0.0',
+      `run_id:${runId}`,
+      `uptime_in_seconds:${uptime}`,
+      '# Replication',
+      'role:master',
+      `master_replid2:${formerReplicationId}`,
+      '',
+    ].join('\r\n');
   }),
   DBSIZE: command([0], ({keys}) => keys.keys().length),
   FLUSHALL: command([0, 1], flush),

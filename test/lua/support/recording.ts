@@ -57,7 +57,8 @@ export class Recording implements Disposable {
       return script;
     });
 
-    const recordedRun: LuaEngine['run'] = function (this: LuaEngine, script, keys, args, execute) {
+    const recordedRun: LuaEngine['run'] = function (this: LuaEngine, script, keys, args, host) {
+      const {execute, luaAddress} = host;
       const commands: string[] = [];
       const recordedExecute: Execute = (command, rest) => {
         const reply = settle(() => execute(command, rest));
@@ -65,12 +66,13 @@ export class Recording implements Disposable {
         return unsettle(reply);
       };
       const reply = settle(
-        () => run.value?.call(this, script, keys, args, recordedExecute) ?? null,
+        () =>
+          run.value?.call(this, script, keys, args, {luaAddress, execute: recordedExecute}) ?? null,
       );
 
       const name = NAMES.get(script.sha1) ?? script.sha1;
       texts.set(name, compiled.get(script.sha1) ?? '');
-      const input = `script = "${name}", keys = ${literalOf(keys)}, args = ${literalOf(args)}`;
+      const input = `script = "${name}", keys = ${literalOf(keys)}, args = ${literalOf(args)}, address = ${literalOf(luaAddress)}`;
       calls.push(`{${input}, commands = {${commands.join(', ')}}, reply = ${literalOf(reply)}}`);
       return unsettle(reply);
     };

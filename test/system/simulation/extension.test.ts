@@ -54,8 +54,7 @@ describe('held locks on in-memory nodes', () => {
   it('are lost when a majority of the nodes has lost them', async () => {
     const process = memory.start();
     const lock = await process.acquire();
-    nodes[0]?.restart();
-    nodes[1]?.restart();
+    await Promise.all(nodes.slice(0, 2).map((node) => node.send('FLUSHALL', [])));
     const extension = process.run(() => lock.extend());
 
     expect(await rejectionOf(extension)).to.be.an.instanceOf(LockLostError);

@@ -152,6 +152,11 @@ export class Outage {
     return this.#isOnlyTested;
   }
 
+  /** When a request has last failed or was given up; -Infinity if none has. */
+  get failedAt(): number {
+    return this.#failedAt;
+  }
+
   /** When the server has last served; -Infinity if it never has. */
   get servedAt(): number {
     return this.#servedAt;

@@ -1,0 +1,71 @@
+-- Say who this master is, and whether it has taken over from another master.
+--
+-- The marker shares that finding with all processes. It is a hash, and times are on this server's
+-- clock. A marker that names another master has come with a snapshot or from replication.
+--
+--   id      the master that has written the marker
+--   metAt   when a locker has first met that master, which has granted no lock before
+--   since   when that master has taken over at the latest, or 0 if there is no sign of that
+--
+-- KEYS[1]  the key by which a Cluster or a proxy chooses the server; it is not touched
+-- KEYS[2]  optional: the marker
+-- ARGV[1]  the ID of the master that the locker has met at KEYS[1] before, or ""
+-- ARGV[2]  how many milliseconds ago the locker has last heard from that master, or ""
+-- ARGV[3]  how many milliseconds ago the locker has last been unable to reach Redis, or ""
+-- Returns  {"master", its ID, its Lua address, for how long it has run, `since`, the present time};
+--          {"replica"}; {"forbidden"} if the user must not run INFO; or else {"anonymous"}
+--
+-- @include server-ms recovery/identity
+local _, markerKey = KEYS[1], KEYS[2]
+local knownId = ARGV[1]
+local heardAgoMs, cutOffAgoMs = tonumber(ARGV[2]) or math.huge, tonumber(ARGV[3]) or math.huge
+
+-- By default, the snapshot of a server that is in use is at most an hour old.
+local MARKER_TTL_MS = 7200000
+-- An unchanged marker gets its TTL again only this often, because each write is replicated.
+local REWRITE_MS = 240000
+-- A client can take this long to notice that its server is back.
+local RECONNECT_MS = 2000
+
+local id, ranMs, wasPromoted = readIdentity()
+if id == false then return {'replica'} end
+if not id then
+  local _, failure = infoOf('server')
+  local isForbidden = failure and (failure:find('ACL') or failure:find('user executing'))
+  return {isForbidden and 'forbidden' or 'anonymous'}
+end
+local now = serverMs()
+
+-- A master forgets its term an hour after its last replica has gone, and is still the same master.
+local function isPredecessor(other)
+  if not other or other == '' or other == id then return false end
+  return wasPromoted or other:sub(1, PROCESS_LENGTH) ~= id:sub(1, PROCESS_LENGTH)
+end
+
+-- Returns when this master has taken over at the latest. Redis does not say when it was promoted,
+-- or when it had loaded its data, so the locker's own experience stands in for both.
+local function takeoverTime(metAt)
+  if wasPromoted then return metAt end
+  if not isPredecessor(knownId) then return math.min(metAt, now - ranMs) end
+  local hasRunBesidePredecessor = ranMs > heardAgoMs
+  if hasRunBesidePredecessor then return metAt end
+  return math.min(metAt, now - math.min(ranMs, cutOffAgoMs + RECONNECT_MS))
+end
+
+local marker = markerKey and redis.pcall('HMGET', markerKey, 'id', 'metAt', 'since') or {}
+local isOwnMarker = marker[1] and not isPredecessor(marker[1])
+local metAt = math.min(now, isOwnMarker and tonumber(marker[2]) or now)
+local since = math.min(now, isOwnMarker and tonumber(marker[3]) or 0)
+if isPredecessor(marker[1]) or isPredecessor(knownId) then
+  since = math.max(since, takeoverTime(metAt))
+end
+
+if markerKey and not marker.err then
+  local isSame = marker[1] == id and tonumber(marker[3]) == since
+  if not isSame or redis.call('PTTL', markerKey) < MARKER_TTL_MS - REWRITE_MS then
+    -- A server that refuses writes must still say who it is.
+    redis.pcall('HSET', markerKey, 'id', id, 'metAt', metAt, 'since', since)
+    redis.pcall('PEXPIRE', markerKey, MARKER_TTL_MS)
+  end
+end
+return {'master', id, tostring(redis), ranMs, since, now}

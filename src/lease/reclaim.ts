@@ -1,0 +1,116 @@
+// A reclaim puts a lock back on a master that has taken over, and may lack the lock or have it with
+// an older TTL. Other callers wait meanwhile, as redis/node/recovery/master-check.ts explains.
+//
+// A reclaim is sent only if this process has learned of a takeover since the lease was granted or
+// last reclaimed. Otherwise a key that somebody has deleted would come back. The script then
+// compares the fencing counter with the last count that this lease has seen, so that it replaces no
+// later holder, and hides no holder that has come and gone (lua/include/recovery/may-reclaim.lua).
+
+import {extending, reclaiming} from '../modes/operations.js';
+import {REPLY} from '../protocol/replies.js';
+import {takeoverCount} from '../redis/node/recovery/known-masters.js';
+import type {Ttls} from '../redis/requests/lock-script.js';
+import type {Lease} from './lease.js';
+import type {Quorum} from './quorum.js';
+import {NO_TIME, Timing} from './timing.js';
+import type {Rules, Vote} from './vote.js';
+
+type OnDecided = (vote: Vote) => void;
+
+interface ReleaseTimes {
+  /** For how long the lock was to stay closed after the release. */
+  readonly leaveMs: number;
+  /** Until when the caller waits for the outcome of the release. */
+  readonly until: number;
+}
+
+/** The reclaims of one lease. */
+export class Reclaims {
+  readonly #lease: Lease;
+  readonly #quorum: Quorum;
+  /** The value of `takeoverCount` when the masters were last known to have the lease in full. */
+  #takeovers = takeoverCount();
+  /** Other readers go on counting while this lease is held, so its own fencing token is too low. */
+  #lastCount = 0;
+
+  constructor(lease: Lease, quorum: Quorum) {
+    this.#lease = lease;
+    this.#quorum = quorum;
+  }
+
+  /** Notes that the lease was granted, which only a master that was met can do. */
+  granted(): void {
+    this.#takeovers = takeoverCount();
+  }
+
+  /** Calls back with the vote on an extension, or with the reclaim that takes its place. */
+  afterExtension(vote: Vote, timing: Timing, rules: () => Rules, onDecided: OnDecided): void {
+    const isGranted = vote.outcome === 'granted';
+    if (isGranted) this.#lastCount = Math.max(this.#lastCount, vote.highest);
+    const isAnswered = isGranted || vote.no > 0;
+    if (!isAnswered || !this.#isDue || this.#lease.isReleased || !this.#isStillOurs(vote)) {
+      onDecided(vote);
+    } else if (isGranted) {
+      // A master that has the lock can still have missed an earlier, longer extension.
+      this.#send(this.#ttlsInPlaceOf(timing), rules(), () => {});
+      onDecided(vote);
+    } else {
+      this.#send(this.#ttlsInPlaceOf(timing), rules(), onDecided);
+    }
+  }
+
+  /**
+   * Calls back with the vote on a holder's release. If only a takeover has made that release miss
+   * its lock, the work was protected to its end, which a reclaim for no time shows.
+   */
+  afterRelease(release: Vote, {leaveMs, until}: ReleaseTimes, onDecided: OnDecided): void {
+    if (release.outcome !== 'denied' || !this.#isStillOurs(release)) return onDecided(release);
+    const lease = this.#lease;
+    const rules = (): Rules => lease.rules(0, until - this.#quorum.clock.now());
+    const {ttls} = leaveMs === 0 ? NO_TIME : new Timing(leaveMs, 0);
+    const reclaimIfDue = (): void => {
+      if (!this.#isDue) return onDecided(release);
+      this.#send(ttls, rules(), (vote) => onDecided(vote.outcome === 'granted' ? vote : release));
+    };
+    // No master refuses a release, so it takes an extension to meet a new master.
+    lease.claim.ask(extending(lease.mode, NO_TIME.ttls), rules(), {decided: reclaimIfDue});
+  }
+
+  /** Whether a master has taken over that may not have the lease in full. */
+  get #isDue(): boolean {
+    return this.#quorum.nodes.hasTakenOverAfter(this.#takeovers, this.#lease.lockKeys[0] ?? '');
+  }
+
+  get #leftMs(): number {
+    return this.#lease.validUntil - this.#quorum.clock.now();
+  }
+
+  /** Whether the lease is valid, and nobody is known to have taken the lock away. */
+  #isStillOurs({replies}: Vote): boolean {
+    return !this.#lease.isRevoked && !replies.includes(REPLY.stolen) && this.#leftMs > 0;
+  }
+
+  /**
+   * The keys must last as long as the lease, which an earlier extension can have prolonged. But a
+   * lock that is left to expire must not begin its TTL anew.
+   */
+  #ttlsInPlaceOf(extension: Timing): Ttls {
+    const {claim, timing} = this.#lease;
+    const longest = new Timing(claim.maxKeysMs - timing.lockDelayMs, 0);
+    const restMs = Math.ceil(this.#leftMs + longest.ttlMs - longest.validityMs);
+    // A renewal keeps its own TTLs, so that many reclaims can share a batch.
+    return extension.ttlMs >= restMs ? extension.ttls : new Timing(restMs, timing.lockDelayMs).ttls;
+  }
+
+  #send(ttls: Ttls, rules: Rules, onDecided: OnDecided): void {
+    const {mode, claim, lastFence, isReleased} = this.#lease;
+    const script = isReleased ? mode.reclaimReleased : mode.reclaim;
+    const takeovers = takeoverCount();
+    claim.ask(reclaiming(script, Math.max(lastFence, this.#lastCount), ttls), rules, {
+      decided: (vote) => {
+        if (vote.outcome === 'granted') this.#takeovers = Math.max(this.#takeovers, takeovers);
+        onDecided(vote);
+      },
+    });
+  }
+}

@@ -1,0 +1,151 @@
+// What this process knows of the masters behind one client. All lockers of the client share that
+// knowledge, because a locker that lives for one request has no past of its own.
+
+import type {Clock} from '../../../common/clock.js';
+import {
+  MAX_RECOVERY_PAUSE_MS,
+  type Introduction,
+  type NoIntroduction,
+} from '../../../protocol/recovery.js';
+import type {AdaptedClient} from '../../clients/client.js';
+
+/** A master that is replaced within this time after its first meeting was brief. */
+const BRIEF_MS = 1000;
+
+/** After so many brief masters in a row, the IDs of a server mean nothing. */
+const MAX_BRIEF_MASTERS = 3;
+
+/** The keys of a meeting. Behind a proxy or in a Cluster, other keys lead to other masters. */
+export interface Route {
+  readonly key: string;
+  readonly markerKey: string | undefined;
+}
+
+/** All times but `since` are those of `KnownMasters.now`. */
+export interface KnownMaster extends Pick<Introduction, 'id' | 'since'> {
+  /** The ID together with the Lua address. */
+  readonly idAndAddress: string;
+  readonly route: Route;
+  /** When the master has taken over at the latest; -Infinity without a sign of a predecessor. */
+  readonly tookOverAt: number;
+  /** The value of `takeoverCount` just after this process has learned of that takeover, or 0. */
+  readonly takeoverNumber: number;
+  readonly firstMetAt: number;
+  readonly metAt: number;
+  /** When the master has last confirmed its ID. */
+  readonly heardAt: number;
+}
+
+let takeovers = 0;
+
+/** How many takeovers this thread has learned of. A lease needs no clock to compare two counts. */
+export const takeoverCount = (): number => takeovers;
+
+const knownByClient = new WeakMap<AdaptedClient, KnownMasters>();
+
+export class KnownMasters {
+  readonly #clock: Clock;
+  readonly #byId = new Map<string, KnownMaster & {heardAt: number}>();
+  #version = 0;
+  #anonymousAt = -Infinity;
+  #isInfoForbidden = false;
+  #briefMasters = 0;
+  #reconnectedAt = -Infinity;
+  #isMarkerAllowed = true;
+
+  /** The clock of the client's first locker serves all later lockers too. */
+  static of(client: AdaptedClient, clock: Clock): KnownMasters {
+    const known = knownByClient.get(client) ?? new KnownMasters(clock);
+    knownByClient.set(client, known);
+    return known;
+  }
+
+  private constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get all(): readonly KnownMaster[] {
+    return [...this.#byId.values()];
+  }
+
+  /** Changes whenever `all` does. */
+  get version(): number {
+    return this.#version;
+  }
+
+  /** When the server has last refused to say who it is; -Infinity if it has said so since. */
+  get anonymousAt(): number {
+    return this.#anonymousAt;
+  }
+
+  get isInfoForbidden(): boolean {
+    return this.#isInfoForbidden;
+  }
+
+  /** Whether one key keeps leading to other masters, as behind a proxy that balances the load. */
+  get areIdsMeaningless(): boolean {
+    return this.#briefMasters >= MAX_BRIEF_MASTERS;
+  }
+
+  get reconnectedAt(): number {
+    return this.#reconnectedAt;
+  }
+
+  get isMarkerAllowed(): boolean {
+    return this.#isMarkerAllowed;
+  }
+
+  now(): number {
+    return this.#clock.monotonic();
+  }
+
+  get(id: string): KnownMaster | undefined {
+    return this.#byId.get(id);
+  }
+
+  heardFrom(id: string): void {
+    const master = this.#byId.get(id);
+    if (master !== undefined) master.heardAt = this.now();
+  }
+
+  reconnected(): void {
+    this.#reconnectedAt = this.now();
+  }
+
+  /** From now on, meetings neither read nor write the marker. */
+  doWithoutMarker(): void {
+    this.#isMarkerAllowed = false;
+  }
+
+  /** Notes the reply to a meeting. `earlier` is the master to which the route has led before. */
+  met(reply: Introduction | NoIntroduction, route: Route, earlier?: KnownMaster): void {
+    // A replica says nothing of the next master, which will need its predecessor to be known.
+    if (reply === 'replica') return;
+    this.#isInfoForbidden = reply === 'forbidden';
+    const now = this.now();
+    this.#anonymousAt = typeof reply === 'string' ? now : -Infinity;
+    if (typeof reply === 'string') return;
+
+    const {id, luaAddress, since, sinceAgoMs} = reply;
+    if (earlier !== undefined && earlier.id !== id) this.#forget(earlier, reply);
+    const before = this.#byId.get(id) ?? {...NO_TAKEOVER, firstMetAt: now};
+    const takeover = since > before.since && {
+      since,
+      tookOverAt: now - sinceAgoMs,
+      takeoverNumber: (takeovers += 1),
+    };
+    const idAndAddress = id + luaAddress;
+    this.#byId.set(id, {...before, ...takeover, id, idAndAddress, route, metAt: now, heardAt: now});
+    this.#version += 1;
+  }
+
+  #forget(earlier: KnownMaster, successor: Introduction): void {
+    if (!this.#byId.delete(earlier.id)) return;
+    // A server that crashes again and again has brief masters too, but each has just started.
+    const hasJustStarted = successor.ranMs < MAX_RECOVERY_PAUSE_MS;
+    const isBrief = this.now() - earlier.firstMetAt < BRIEF_MS && !hasJustStarted;
+    this.#briefMasters = isBrief ? this.#briefMasters + 1 : 0;
+  }
+}
+
+const NO_TAKEOVER = {since: 0, tookOverAt: -Infinity, takeoverNumber: 0};

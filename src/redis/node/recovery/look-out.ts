@@ -1,0 +1,97 @@
+// Meets the masters of a client while no lock is wanted. Redis does not say when it was promoted, so
+// a pause counts from the first meeting, and a quiet service would otherwise wait for a failover that
+// is long past. A locker that has met its master also knows the next one for a successor, even if
+// that successor starts empty.
+//
+// A client of one connection says when it has connected. The other clients do not, and a Cluster can
+// change its masters without closing a connection, so those clients are asked every few seconds.
+
+import {inBackground} from '../../../common/background.js';
+import {unref} from '../../../common/runtime.js';
+import {NodeError} from '../../../errors.js';
+import type {Node} from '../node.js';
+import type {KnownMasters} from './known-masters.js';
+
+const POLL_MS = 5000;
+
+/** One locker looks out for all lockers of its client. */
+const watched = new WeakSet<KnownMasters>();
+
+export class LookOut {
+  readonly #node: Node;
+  /** The key for the first meeting, which a Redis user who may lock is allowed to name. */
+  readonly #firstKey: string;
+  #state: 'idle' | 'watching' | 'closed' = 'idle';
+  #stopListening: (() => void) | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(node: Node, keyPrefix: string) {
+    this.#node = node;
+    this.#firstKey = `${keyPrefix}recovery`;
+  }
+
+  /** Begins to look out, unless another locker does. A client over HTTP pays for each request. */
+  start(): void {
+    const {client, knownMasters} = this.#node;
+    if (this.#state !== 'idle' || client.own === undefined || watched.has(knownMasters)) return;
+    this.#state = 'watching';
+    watched.add(knownMasters);
+    this.#stopListening = client.own.onClientConnected?.(() => {
+      knownMasters.reconnected();
+      inBackground(this.#look(0));
+    });
+    if (knownMasters.version === 0) this.#lookIn(0);
+    else if (this.#isPolling) this.#lookIn(POLL_MS);
+  }
+
+  close(): void {
+    this.#stop();
+    this.#state = 'closed';
+  }
+
+  get #isPolling(): boolean {
+    return this.#node.client.own?.onClientConnected === undefined;
+  }
+
+  #stop(): void {
+    if (this.#state !== 'watching') return;
+    this.#state = 'idle';
+    watched.delete(this.#node.knownMasters);
+    this.#stopListening?.();
+    clearTimeout(this.#timer);
+  }
+
+  #lookIn(ms: number): void {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => inBackground(this.#look(POLL_MS)), ms);
+    unref(this.#timer);
+  }
+
+  /** Meets each master that has not been heard for `silentMs`. */
+  async #look(silentMs: number): Promise<void> {
+    const node = this.#node;
+    const isClosed = node.client.refusal?.() !== undefined;
+    // Nobody closes the locker of `holdfast/redlock`, which a timer would keep in memory for ever.
+    if (isClosed && this.#isPolling) return this.#stop();
+
+    const canAsk = !isClosed && node.client.own?.isClientConnecting() === false;
+    const keys = canAsk ? this.#keysToMeet(silentMs) : [];
+    const meetings = keys.map((key) => node.serverOf(key).masterCheck.lookOut(key));
+    const isLoading = (await Promise.allSettled(meetings)).some(
+      (result) => 'reason' in result && isLoadingError(result.reason),
+    );
+    if (this.#state === 'watching' && (this.#isPolling || isLoading)) this.#lookIn(POLL_MS);
+  }
+
+  #keysToMeet(silentMs: number): readonly string[] {
+    const {client, knownMasters: known} = this.#node;
+    if (known.anonymousAt > -Infinity || known.areIdsMeaningless) return [];
+    // The client of a Cluster would have to connect to masters that the application never uses.
+    if (known.all.length === 0) return client.isCluster === true ? [] : [this.#firstKey];
+    const silent = known.all.filter(({heardAt}) => known.now() - heardAt >= silentMs);
+    return silent.map(({route}) => route.key);
+  }
+}
+
+const isLoadingError = (error: unknown): boolean =>
+  error instanceof NodeError && error.replyCode === 'LOADING';

@@ -1,0 +1,201 @@
+// After a restart or a failover, the new master can lack locks that are still held. So that master
+// grants no lock for a while, and the holders put their locks back meanwhile (lease/reclaim.ts). NFS
+// calls this a grace period.
+//
+// Each script that grants or renews names the masters that the locker expects, and any other master
+// refuses the script (protocol/recovery.ts). The check lies in the script, so it also holds for a
+// request that the client sends again, and behind a proxy:
+//
+//   call ── refused ──▶ meet that master ──┬── no predecessor, or long ago ──▶ send the call again
+//                                          └── it has just taken over ───────▶ the call fails, and
+//                                                                              its caller retries
+//
+// A pause needs a sign of a predecessor: the marker in Redis names one, or this process has met one.
+// So a new Redis, a flush and a new process cause no pause. A server that does not say who it is
+// gets no check.
+
+import {warnOnce} from '../../../common/runtime.js';
+import {ANY_MASTER, SETTLED_MASTER} from '../../../protocol/recovery.js';
+import {pauseError} from '../../errors/explain.js';
+import type {Node} from '../node.js';
+import type {ScriptCall} from '../script-call.js';
+import {CHECKED_SCRIPTS} from './checked-scripts.js';
+import type {KnownMaster} from './known-masters.js';
+import {knownMastersAt, meet, type Occasion} from './meeting.js';
+
+/**
+ * For how long the Lua address stands for a master. The address is no documented feature of Redis,
+ * and cannot show that the same process has lost and regained its role.
+ */
+const ADDRESS_MS = 1000;
+
+/** How often a locker in use meets its master again, which keeps the marker alive. */
+const MEET_EVERY_MS = 300_000;
+
+/** The pause after a meeting that has found no master. */
+const MEET_AGAIN_MS = 1000;
+
+/**
+ * For how long after a takeover a holder may reclaim. A fencing counter lives for at least 60 s, so
+ * until then the counter shows whether somebody else has had the lock.
+ */
+const RECLAIM_MS = 50_000;
+
+const INFO_IS_FORBIDDEN =
+  'The Redis user may not run `INFO`, so holdfast cannot notice a restart or a failover, after which a lock can have two holders. Add `+info` to the rules of that user';
+
+/** A pause that holds up a caller. */
+export interface Pause {
+  /** The index of the node. */
+  readonly node: number;
+  /** For how long the pause lasts for that caller. */
+  readonly remainingMs: number;
+}
+
+export interface MasterCheckOptions {
+  /** The option `recoveryPauseMs`. */
+  readonly maxPauseMs: number;
+  /** Called once for each pause. */
+  readonly onPause: (pause: Pause) => void;
+  /** Called about once a second while the server is in use. */
+  readonly onUse: () => void;
+}
+
+/** Decides which masters the calls to one `Server` expect. */
+export class MasterCheck {
+  readonly #node: Node;
+  readonly #options: MasterCheckOptions;
+  /** One master, or one for each server behind a proxy. */
+  #masters: readonly KnownMaster[] = [];
+  /** When one of those masters was last met. */
+  #metAt = -Infinity;
+  /** The version of the known masters from which `#masters` was taken. */
+  #version = -1;
+  /** The IDs of other masters of a Cluster, to which keys of this server are moving. */
+  readonly #guests = new Set<string>();
+  /** The meetings under way, by the ID of the master that has refused a call, or else by "". */
+  readonly #meetings = new Map<string, Promise<void>>();
+  #askedAt = -Infinity;
+  #reportedTakeover = 0;
+
+  constructor(node: Node, options: MasterCheckOptions) {
+    this.#node = node;
+    this.#options = options;
+  }
+
+  /** Returns the last argument of a call; undefined if its script names no masters. */
+  expectedBy(call: ScriptCall): string | undefined {
+    const use = CHECKED_SCRIPTS.get(call.script);
+    if (use === undefined) return undefined;
+    const known = this.#node.knownMasters;
+    if (known.areIdsMeaningless) return ANY_MASTER;
+
+    const now = known.now();
+    const masters = this.#mastersAt(call.firstKey);
+    // A new master of a Cluster is met after its reply, which shows whether it needs a look-up first.
+    const mayMeet = masters.length > 0 || this.#node.client.cluster === undefined;
+    if (mayMeet && use !== 'passes on') this.#meetIfDue(call.firstKey, now);
+    if (known.anonymousAt > -Infinity) return ANY_MASTER;
+    if (masters.length === 0 && this.#guests.size === 0) return SETTLED_MASTER;
+
+    let expected = '';
+    for (const master of masters) {
+      if (this.#pauseLeftMs(master, call, now) > 0) continue;
+      expected += now - master.heardAt < ADDRESS_MS ? master.idAndAddress : master.id;
+    }
+    for (const id of this.#guests) if (known.get(id) === undefined) expected += id;
+    return expected;
+  }
+
+  /** Notes that the server has executed a call, whose last argument was `expected`. */
+  accepted({script, firstKey}: ScriptCall, expected: string): void {
+    if (expected === this.#masters[0]?.idAndAddress || CHECKED_SCRIPTS.get(script) === 'passes on')
+      return;
+    const known = this.#node.knownMasters;
+    for (const {id, idAndAddress} of this.#masters) {
+      if (expected.includes(id) && !expected.includes(idAndAddress)) known.heardFrom(id);
+    }
+    if (expected === SETTLED_MASTER) this.#meetIfDue(firstKey, known.now());
+    // A locker that only inspects, or only counts calls, needs no `INFO`.
+    if (known.isInfoForbidden) warnOnce(INFO_IS_FORBIDDEN, 'HOLDFAST_CLIENT');
+    this.#options.onUse();
+  }
+
+  /**
+   * Resolves when a call that the master with this ID has refused can be sent again.
+   *
+   * @throws if the master is in its pause, or does not reply.
+   */
+  async admit(id: string, call: ScriptCall): Promise<void> {
+    const node = this.#node;
+    const known = node.knownMasters;
+    // The meeting that has gone with the first call of a locker will soon tell.
+    if (known.get(id) === undefined) await this.#meetings.get('')?.catch(() => {});
+    if (known.get(id) === undefined) await this.#meet(id, call.firstKey, 'refusal');
+
+    const master = known.get(id);
+    const isHere = this.#mastersAt(call.firstKey).some((each) => each.id === id);
+    if (!isHere && (master !== undefined || node.client.isCluster === true)) {
+      this.#guests.add(id);
+      this.#version = -1;
+    }
+    if (master === undefined) return;
+
+    const remainingMs = Math.ceil(this.#pauseLeftMs(master, call, known.now()));
+    if (remainingMs <= 0) return;
+    if (master.takeoverNumber > this.#reportedTakeover) {
+      this.#reportedTakeover = master.takeoverNumber;
+      this.#options.onPause({node: node.index, remainingMs});
+    }
+    throw pauseError(remainingMs);
+  }
+
+  /** Meets the master of a key, although no call needs that yet. @throws {NodeError} */
+  lookOut(key: string): Promise<void> {
+    return this.#meet('', key, 'look-out');
+  }
+
+  /** Whether a lock may be put back that was last safe when `takeoverCount` had this value. */
+  hasTakenOverAfter(count: number, key: string): boolean {
+    const now = this.#node.knownMasters.now();
+    return this.#mastersAt(key).some(
+      ({takeoverNumber, tookOverAt}) => takeoverNumber > count && now - tookOverAt < RECLAIM_MS,
+    );
+  }
+
+  #mastersAt(key: string): readonly KnownMaster[] {
+    const known = this.#node.knownMasters;
+    if (this.#version === known.version) return this.#masters;
+    this.#version = known.version;
+    const guests = [...this.#guests].flatMap((id) => known.get(id) ?? []);
+    const own = knownMastersAt(this.#node, key);
+    this.#metAt = Math.max(...own.map(({metAt}) => metAt));
+    this.#masters = [...new Set([...own, ...guests])];
+    return this.#masters;
+  }
+
+  /** A caller waits for no longer than its own TTL, which is how long a crash would keep it out. */
+  #pauseLeftMs({tookOverAt}: KnownMaster, call: ScriptCall, now: number): number {
+    const leftMs = tookOverAt + this.#options.maxPauseMs - now;
+    if (leftMs <= 0 || CHECKED_SCRIPTS.get(call.script) === 'goes on') return 0;
+    const ttlMs = CHECKED_SCRIPTS.get(call.script) === 'grants' ? call.ttlMs : undefined;
+    return Math.min(leftMs, tookOverAt + (ttlMs ?? Infinity) - now);
+  }
+
+  #meetIfDue(key: string, now: number): void {
+    const metAt = Math.max(this.#metAt, this.#node.knownMasters.anonymousAt);
+    if (now - metAt < MEET_EVERY_MS || now - this.#askedAt < MEET_AGAIN_MS) return;
+    this.#guests.clear();
+    // If the server is in trouble, the call reports that.
+    this.#meet('', key, 'call').catch(() => {});
+  }
+
+  #meet(id: string, key: string, occasion: Occasion): Promise<void> {
+    const underWay = this.#meetings.get(id);
+    if (underWay !== undefined) return underWay;
+    this.#askedAt = this.#node.knownMasters.now();
+    const meeting = meet(this.#node, key, occasion).finally(() => this.#meetings.delete(id));
+    this.#meetings.set(id, meeting);
+    return meeting;
+  }
+}

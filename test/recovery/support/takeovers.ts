@@ -1,0 +1,45 @@
+import type {Lock, LockerOptions} from 'holdfast';
+import type {MemoryRedis, Snapshot} from 'holdfast/testing';
+
+import {MemoryNodes, type Process} from '../../support/memory-nodes.js';
+import {at} from '../../support/nodes.js';
+
+/** Replaces the master of a node. Its successor has `data`, or nothing. */
+export type Takeover = (redis: MemoryRedis, data?: Snapshot) => void;
+
+export const TAKEOVERS: Readonly<Record<string, Takeover>> = {
+  'a restart': (redis, data) => redis.restart(data && {data}),
+  'a failover': (redis, data) => redis.failOver(data && {data}),
+};
+
+/** One in-memory Redis, and processes with the default options of a locker. */
+export class Scene extends MemoryNodes {
+  get redis(): MemoryRedis {
+    return at(this.all, 0);
+  }
+
+  /** Starts a process that has not used Redis yet. */
+  newProcess(options: LockerOptions = {}, nodeCount = 1): Process {
+    return this.start({ttlMs: 10_000, ...options}, this.all.slice(0, nodeCount));
+  }
+
+  /** Starts a process that has met the present master. */
+  async runningProcess(options: LockerOptions = {}, nodeCount = 1): Promise<Process> {
+    const process = this.newProcess(options, nodeCount);
+    await process.run((locker) => locker.using('warm-up', () => {}));
+    return process;
+  }
+
+  /** Resolves to how long a process waits for a lock, which it releases at once. */
+  async waitMsOf(process: Process, name = 'free'): Promise<number> {
+    const startedAt = this.clock.monotonic();
+    const now = (): number => this.clock.monotonic();
+    return (await process.run((locker) => locker.using(name, now))) - startedAt;
+  }
+
+  /** Lets time pass, and resolves to whether a rival gets the lock meanwhile. */
+  async isTakenWithin(ms: number, rival: Process, name = 'a'): Promise<boolean> {
+    const taking = (): Promise<Lock | undefined> => rival.locker.tryAcquire(name, {timeoutMs: ms});
+    return (await rival.run(taking)) !== undefined;
+  }
+}
