@@ -218,6 +218,34 @@ describe('the pause', () => {
       for (const time of times) expect(time - since).to.be.within(3000, 3100);
     });
 
+    it('runs `ifUnavailable` only where the holders that are back leave room', async () => {
+      const holder = await scene.runningProcess();
+      const rival = await scene.runningProcess({timeoutMs: 5000});
+      await holder.run((locker) =>
+        Promise.all([
+          locker.acquire('writer'),
+          locker.acquire('reader', {mode: 'shared'}),
+          permits(locker).acquire(),
+        ]),
+      );
+      scene.redis.restart();
+      const options = {ifUnavailable: () => 'fallback'};
+
+      const outcomes = await rival.run((locker) =>
+        Promise.allSettled([
+          locker.using('writer', {...options, mode: 'shared'}, () => 'work'),
+          locker.using('reader', options, () => 'work'),
+          permits(locker).using({...options, permits: 2}, () => 'work'),
+          locker.using('reader', {...options, mode: 'shared'}, () => 'work'),
+          permits(locker).using(options, () => 'work'),
+        ]),
+      );
+
+      expect(
+        outcomes.map((each) => ('value' in each ? each.value : each.reason.code)),
+      ).to.deep.equal(['ERR_QUORUM', 'ERR_QUORUM', 'ERR_QUORUM', 'fallback', 'fallback']);
+    });
+
     it('does not run `ifUnavailable` beside a holder that the process has seen', async () => {
       const [holder, rival] = [
         await scene.runningProcess(),
