@@ -16,9 +16,6 @@
 
 import {isError} from '../common/is-error.js';
 
-/** The longest pause, and so the time that a holder has to put its lock back. */
-export const MAX_RECOVERY_PAUSE_MS = 10_000;
-
 export const ANY_MASTER = 'any';
 export const SETTLED_MASTER = 'settled';
 

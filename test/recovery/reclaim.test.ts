@@ -227,14 +227,14 @@ describe('a holder', () => {
 
   describe('that comes back too late', () => {
     for (const mode of ['exclusive', 'shared'] as const) {
-      it(`does not displace a later holder with its ${mode} lock`, async () => {
+      it(`does not displace a later holder, in the mode ${mode}`, async () => {
         const {nextLock, isHeldAfterReturn} = await lateHolder(mode);
 
         expect(await isHeldAfterReturn()).to.equal(false);
         expect(await scene.redis.send('GET', [KEY])).to.equal(nextLock.token);
       });
 
-      it(`learns that somebody has had its ${mode} lock in between`, async () => {
+      it(`learns that somebody has had its lock in between, in the mode ${mode}`, async () => {
         const {next, nextLock, isHeldAfterReturn} = await lateHolder(mode);
         await next.run(() => nextLock.release());
 

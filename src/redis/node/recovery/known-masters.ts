@@ -2,8 +2,8 @@
 // knowledge, because a locker that lives for one request has no past of its own.
 
 import type {Clock} from '../../../common/clock.js';
+import {MAX_RECOVERY_PAUSE_MS} from '../../../common/recovery-pause.js';
 import {
-  MAX_RECOVERY_PAUSE_MS,
   type Introduction,
   type NoIntroduction,
 } from '../../../protocol/recovery.js';
