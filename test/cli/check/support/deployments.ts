@@ -7,7 +7,7 @@ import {untilClusterIsReady} from '../../../support/servers/start-cluster.js';
 import {startRedis} from '../../../support/servers/start-redis.js';
 import {haveReplicated} from '../../../support/servers/start-replicated.js';
 import {until} from '../../../support/until.js';
-import {sentinelUrl, startSentinelOf, untilRewritten, untilSentinelKnows} from './setups.js';
+import {sentinelUrl, startSentinelOf, untilSentinelKnows} from './setups.js';
 
 export interface Deployment extends AsyncDisposable {
   /** The URL of the application. It has the user `locks` if a config file defines that user. */
@@ -40,10 +40,7 @@ async function startGroup(ofMaster: string, ofReplicas: readonly string[]): Prom
     ofReplicas.map((config) => startRedis({config: `${config}\n${source}`})),
   );
   const servers = [master, ...replicas];
-  async function untilReady(): Promise<void> {
-    await haveReplicated(master, replicas.length);
-    await untilRewritten(replicas);
-  }
+  const untilReady = () => haveReplicated(master, replicas.length);
   await untilReady();
   await fill(master);
   await untilReady();

@@ -1,0 +1,59 @@
+// Tries the two things by which a locker notices a restart or a failover: the script that asks a
+// server who it is, and the marker that tells a new process of an earlier master.
+// redis/node/recovery/meeting.ts does both in one call. Here the marker is only named, because a
+// written marker would outlive the check by hours.
+
+import {messageOf} from '../../../common/message-of.js';
+import {within} from '../../../common/within.js';
+import {masterMarkerKey} from '../../../protocol/keys.js';
+import {
+  parseIntroduction,
+  type Introduction,
+  type NoIntroduction,
+} from '../../../protocol/recovery.js';
+import {readInfo} from '../../../redis/check-scripts.generated.js';
+import type {AdaptedClient, RedisClient} from '../../../redis/clients/client.js';
+import {runScript} from '../../../redis/clients/run-script.js';
+import {meetMaster} from '../../../redis/scripts.generated.js';
+import type {Identification} from '../facts.js';
+import {REPLY_WITHIN_MS} from './visits.js';
+
+/** The arguments of the script for a process that has met no earlier master. */
+const NO_EXPERIENCE = ['', '', ''];
+
+/**
+ * Resolves to whether a server tells a script who it is, or to undefined if the script fails.
+ *
+ * @param keys has the key by which a proxy chooses the server, or is empty.
+ */
+export async function tryIdentification(
+  client: RedisClient,
+  keys: readonly string[],
+): Promise<Identification | undefined> {
+  const meet = async (): Promise<Introduction | NoIntroduction> => {
+    const reply = await within(REPLY_WITHIN_MS, runScript(client, meetMaster, keys, NO_EXPERIENCE));
+    if (!Array.isArray(reply)) throw new Error('the reply has an unknown form');
+    return parseIntroduction(reply);
+  };
+  try {
+    const first = await meet();
+    // A script can tell a replica from a master only after it has read the ID of the server.
+    if (typeof first === 'string') return first === 'replica' ? 'works' : first;
+    // A locker ignores the IDs of a server that gives another ID for each request.
+    const second = await meet();
+    return typeof second === 'object' && second.id === first.id ? 'works' : 'anonymous';
+  } catch {
+    return undefined;
+  }
+}
+
+/** Resolves to the error with which Redis refuses a script the marker; undefined if there is none. */
+export function findMarkerError(
+  client: AdaptedClient,
+  lockKey: string,
+): Promise<string | undefined> {
+  // Outside a Cluster, a meeting names both keys, which some proxies refuse.
+  const keys = client.isCluster === true ? [masterMarkerKey(0)] : [lockKey, masterMarkerKey()];
+  const reading = runScript(client, readInfo, keys, []);
+  return within(REPLY_WITHIN_MS, reading).then(() => undefined, messageOf);
+}
