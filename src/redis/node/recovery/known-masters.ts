@@ -3,10 +3,7 @@
 
 import type {Clock} from '../../../common/clock.js';
 import {MAX_RECOVERY_PAUSE_MS} from '../../../common/recovery-pause.js';
-import {
-  type Introduction,
-  type NoIntroduction,
-} from '../../../protocol/recovery.js';
+import {type Introduction, type NoIntroduction} from '../../../protocol/recovery.js';
 import type {AdaptedClient} from '../../clients/client.js';
 
 /** A master that is replaced within this time after its first meeting was brief. */
