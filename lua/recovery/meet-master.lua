@@ -1,23 +1,28 @@
--- Say who this master is, and whether it has taken over from another master.
+-- Say who this master is, and whether it has taken over from another master or may have evicted
+-- locks.
 --
--- The marker shares that finding with all processes. It is a hash, and times are on this server's
+-- The marker shares those findings with all processes. It is a hash, and times are on this server's
 -- clock. A marker that names another master has come with a snapshot or from replication.
 --
---   id      the master that has written the marker
---   metAt   when a locker has first met that master, which has granted no lock before
---   since   when that master has taken over at the latest, or 0 if there is no sign of that
+--   id         the master that has written the marker
+--   metAt      when a locker has first met that master, which has granted no lock before
+--   since      when that master has taken over at the latest, or 0 if there is no sign of that
+--   evictedAt  when a meeting has last found evictions that can have reached locks, or 0
+--   counts     "<evictions> <flushes>" at the latest meeting; empty without a `volatile-*` policy
 --
 -- KEYS[1]  the key by which a Cluster or a proxy chooses the server; it is not touched
 -- KEYS[2]  optional: the marker
 -- ARGV[1]  the ID of the master that the locker has met at KEYS[1] before, or ""
 -- ARGV[2]  how many milliseconds ago the locker has last heard from that master, or ""
 -- ARGV[3]  how many milliseconds ago the locker has last been unable to reach Redis, or ""
--- Returns  {"master", its ID, its Lua address, for how long it has run, `since`, the present time};
+-- ARGV[4]  `counts` of the locker's latest meeting with that master, in case there is no marker
+-- Returns  {"master", its ID, its Lua address, for how long it has run, `since`, the present time,
+--          its memory state, `evictedAt`, `counts`};
 --          {"replica"}; {"forbidden"} if the user must not run INFO; or else {"anonymous"}
 --
--- @include server-ms recovery/identity
+-- @include server-ms recovery/identity recovery/eviction
 local _, markerKey = KEYS[1], KEYS[2]
-local knownId = ARGV[1]
+local knownId, knownCounts = ARGV[1], ARGV[4]
 local heardAgoMs, cutOffAgoMs = tonumber(ARGV[2]) or math.huge, tonumber(ARGV[3]) or math.huge
 
 -- By default, the snapshot of a server that is in use is at most an hour old.
@@ -52,7 +57,16 @@ local function takeoverTime(metAt)
   return math.min(metAt, now - math.min(ranMs, cutOffAgoMs + RECONNECT_MS))
 end
 
-local marker = markerKey and redis.pcall('HMGET', markerKey, 'id', 'metAt', 'since') or {}
+-- Whether keys were evicted since the earlier counts, and few keys with a TTL are left. A flush
+-- leaves few keys too, of a cache whose evictions were harmless.
+local function mayHaveEvictedLocks(earlierCounts, evictions, flushes)
+  local evictionsBefore, flushesBefore = earlierCounts:match('^(%d+) (%d+)$')
+  local hasEvicted = (tonumber(evictions) or 0) > (tonumber(evictionsBefore) or math.huge)
+  return hasEvicted and flushes == tonumber(flushesBefore)
+end
+
+local fields = {'id', 'metAt', 'since', 'evictedAt', 'counts'}
+local marker = markerKey and redis.pcall('HMGET', markerKey, unpack(fields)) or {}
 local isOwnMarker = marker[1] and not isPredecessor(marker[1])
 local metAt = math.min(now, isOwnMarker and tonumber(marker[2]) or now)
 local since = math.min(now, isOwnMarker and tonumber(marker[3]) or 0)
@@ -60,12 +74,24 @@ if isPredecessor(marker[1]) or isPredecessor(knownId) then
   since = math.max(since, takeoverTime(metAt))
 end
 
+local memoryState, evictions, flushes = readMemoryState()
+local counts = evictions and (evictions == MANY and evictedKeys() or evictions) .. ' ' .. flushes
+counts = counts or ''
+local earlierCounts = isOwnMarker and marker[5] or (isPredecessor(knownId) and '0 0' or knownCounts)
+local evictedAt = math.min(now, isOwnMarker and tonumber(marker[4]) or 0)
+if mayHaveEvictedLocks(earlierCounts, evictions, flushes) then evictedAt = now end
+
 if markerKey and not marker.err then
-  local isSame = marker[1] == id and tonumber(marker[3]) == since
-  if not isSame or redis.call('PTTL', markerKey) < MARKER_TTL_MS - REWRITE_MS then
-    -- A server that refuses writes must still say who it is.
-    redis.pcall('HSET', markerKey, 'id', id, 'metAt', metAt, 'since', since)
-    redis.pcall('PEXPIRE', markerKey, MARKER_TTL_MS)
+  local isSame = marker[1] == id and tonumber(marker[3]) == since and marker[5] == counts
+  -- A marker with a TTL would be evicted together with the locks.
+  local needsTtl = not evictions
+  if not isSame or (needsTtl and redis.call('PTTL', markerKey) < MARKER_TTL_MS - REWRITE_MS) then
+    -- A server that refuses writes must still say who it is. DEL removes the TTL, and comes first
+    -- because a server that is out of memory refuses HSET as the first write.
+    redis.pcall('DEL', markerKey)
+    redis.pcall('HSET', markerKey,
+      'id', id, 'metAt', metAt, 'since', since, 'evictedAt', evictedAt, 'counts', counts)
+    if needsTtl then redis.pcall('PEXPIRE', markerKey, MARKER_TTL_MS) end
   end
 end
-return {'master', id, tostring(redis), ranMs, since, now}
+return {'master', id, tostring(redis), ranMs, since, now, memoryState, evictedAt, counts}

@@ -2,7 +2,7 @@
 // an older TTL. Other callers wait meanwhile, as redis/node/recovery/master-check.ts explains.
 //
 // A reclaim is sent only if this process has learned of a takeover since the lease was granted or
-// last reclaimed. Otherwise a key that somebody has deleted would come back. The script then
+// last reclaimed, or while the master evicts keys. Otherwise a key that somebody has deleted would come back. The script then
 // compares the fencing counter with the last count that this lease has seen, so that it replaces no
 // later holder, and hides no holder that has come and gone (lua/include/recovery/may-reclaim.lua).
 
@@ -47,8 +47,8 @@ export class Reclaims {
   afterExtension(vote: Vote, timing: Timing, rules: () => Rules, onDecided: OnDecided): void {
     const isGranted = vote.outcome === 'granted';
     if (isGranted) this.#lastCount = Math.max(this.#lastCount, vote.highest);
-    const isAnswered = isGranted || vote.no > 0;
-    if (!isAnswered || !this.#isDue || this.#lease.isReleased || !this.#isStillOurs(vote)) {
+    const isDue = isGranted ? this.#hasMasterChanged : vote.no > 0 && this.#mayBeLostByRedis;
+    if (!isDue || this.#lease.isReleased || !this.#isStillOurs(vote)) {
       onDecided(vote);
     } else if (isGranted) {
       // A master that has the lock can still have missed an earlier, longer extension.
@@ -69,7 +69,7 @@ export class Reclaims {
     const rules = (): Rules => lease.rules(0, until - this.#quorum.clock.now());
     const {ttls} = leaveMs === 0 ? NO_TIME : new Timing(leaveMs, 0);
     const reclaimIfDue = (): void => {
-      if (!this.#isDue) return onDecided(release);
+      if (!this.#mayBeLostByRedis) return onDecided(release);
       this.#send(ttls, rules(), (vote) => onDecided(vote.outcome === 'granted' ? vote : release));
     };
     // No master refuses a release, so it takes an extension to meet a new master.
@@ -77,8 +77,12 @@ export class Reclaims {
   }
 
   /** Whether a master has taken over that may not have the lease in full. */
-  get #isDue(): boolean {
+  get #hasMasterChanged(): boolean {
     return this.#quorum.nodes.hasTakenOverAfter(this.#takeovers, this.#lease.lockKeys[0] ?? '');
+  }
+
+  get #mayBeLostByRedis(): boolean {
+    return this.#hasMasterChanged || this.#quorum.nodes.isEvicting(this.#lease.lockKeys[0] ?? '');
   }
 
   get #leftMs(): number {

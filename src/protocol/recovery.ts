@@ -1,27 +1,50 @@
-// What a locker and its scripts tell each other about restarts and failovers. The other half is
-// lua/include/recovery, and redis/node/recovery/master-check.ts explains the design.
+// What a locker and its scripts tell each other about restarts, failovers and evictions. The other
+// half is lua/include/recovery, and redis/node/recovery/master-check.ts explains the design.
 //
 // The last argument of each script that grants, renews or passes on a lock names the masters that
-// the locker expects:
+// the locker expects, one after the other:
 //
-//   3f1c09ab77e29d04c1b5                  the master with this ID; several IDs follow each other
-//   3f1c09ab77e29d04c1b5table: 0x5581f0   the same, with the Lua address of that master
-//   settled                               a master that was not promoted, and has run for 10 s
-//   any                                   any server, because this one does not say who it is
-//   (empty)                               no master, because all are in their pause
+//   3f1c09ab77e29d04c1b5                the ID of a master (identity.lua), and then
+//     =17:2:tight.                      the memory state that the master must have (eviction.lua),
+//     *                                 or any state, and then perhaps
+//       table: 0x5581f0a3c2e0           its Lua address, with which the script checks nothing,
+//       5581f0a3c2e0                    or the end of that address: it checks only for evictions
+//   settled                             a master that has run for 10 s, was not promoted, and has
+//                                       evicted no lock
+//   any                                 any server, because this one does not say who it is
+//   (empty)                             no master, because all are in their pause
 //
-// A script needs INFO to learn the ID of its server, which costs a third of a free lock. The Lua
+// A script needs INFO to learn the ID of its server, which costs as much as a free lock. The Lua
 // address is `tostring(redis)`, the place of a table in the server's memory. That place differs
-// from process to process, so a script that finds its own address skips INFO.
+// from process to process, so a script that finds its own address can skip INFO.
 
 import {isError} from '../common/is-error.js';
 
 export const ANY_MASTER = 'any';
 export const SETTLED_MASTER = 'settled';
 
-/** Returns the ID of the master that has refused a script as unexpected; otherwise undefined. */
-export const unexpectedMasterIn = (error: unknown): string | undefined =>
-  isError(error) ? /\bUNEXPECTED master (\w+)/.exec(error.message)?.[1] : undefined;
+export const ANY_MEMORY = '*';
+
+export const endOfAddress = (luaAddress: string): string => luaAddress.slice(-12);
+
+/** Whether a memory state is that of a master that evicts only keys with a TTL. */
+export const canEvictLocks = (memoryState: string): boolean => memoryState !== '.';
+
+/** Whether such a master is at least half full. */
+export const isTight = (memoryState: string): boolean => memoryState.endsWith(':tight.');
+
+/** What a master says when it refuses a script. */
+export type Unexpected = Pick<Introduction, 'id' | 'memoryState'>;
+
+/** Returns the master that has refused a script as unexpected; undefined for any other error. */
+export function unexpectedMasterIn(error: unknown): Unexpected | undefined {
+  const text = isError(error) ? error.message : '';
+  const [, id, memoryState = ''] = /\bUNEXPECTED master (\w+)([\w=:]*\.)/.exec(text) ?? [];
+  return id === undefined ? undefined : {id, memoryState};
+}
+
+/** Why a master may lack locks: it has restarted or failed over, or has run out of memory. */
+export type PauseReason = 'takeover' | 'eviction';
 
 /** What a master says of itself. */
 export interface Introduction {
@@ -29,7 +52,11 @@ export interface Introduction {
   readonly luaAddress: string;
   /** For how long its process has run at least. */
   readonly ranMs: number;
-  /** When it has taken over at the latest, on its own clock; 0 without a sign of a predecessor. */
+  readonly memoryState: string;
+  /** What the next meeting needs to notice an eviction, if there is no marker. */
+  readonly counts: string;
+  readonly reason: PauseReason;
+  /** When that has happened at the latest, on the master's clock; 0 if there is no sign of it. */
   readonly since: number;
   /** How long ago that was. */
   readonly sinceAgoMs: number;
@@ -40,8 +67,18 @@ export type NoIntroduction = 'replica' | 'forbidden' | 'anonymous';
 
 /** Reads the reply of meet-master.lua. */
 export function parseIntroduction(reply: readonly unknown[]): Introduction | NoIntroduction {
-  const [kind, id = '', luaAddress = '', ranMs, since, now] = reply.map(String);
+  const [kind, id = '', luaAddress = '', ranMs, tookOverAt, now, ...ofMemory] = reply.map(String);
   if (kind !== 'master') return kind === 'replica' || kind === 'forbidden' ? kind : 'anonymous';
-  const sinceAgoMs = Number(now) - Number(since);
-  return {id, luaAddress, ranMs: Number(ranMs), since: Number(since), sinceAgoMs};
+  const [memoryState = '', evictedAt, counts = ''] = ofMemory;
+  const since = Math.max(Number(tookOverAt), Number(evictedAt));
+  return {
+    id,
+    luaAddress,
+    ranMs: Number(ranMs),
+    memoryState,
+    counts,
+    reason: since > Number(tookOverAt) ? 'eviction' : 'takeover',
+    since,
+    sinceAgoMs: Number(now) - since,
+  };
 }

@@ -303,7 +303,9 @@ describe('the pause', () => {
       await lockTwo();
     }
 
-    expect(events).to.deep.equal([0, 0].map((node) => ({node, remainingMs: 10_000})));
+    expect(events).to.deep.equal(
+      [0, 0].map((node) => ({node, reason: 'takeover', remainingMs: 10_000})),
+    );
     expect(warnings.messages).to.have.length(1);
     expect(warnings.messages[0]).to.include('localhost:1580').and.include('`recoveryPauseMs: 0`');
     await clock.until(locker.close());

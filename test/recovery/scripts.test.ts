@@ -11,7 +11,7 @@ describe('a script that names its masters', () => {
 
     for (const [script, use] of CHECKED_SCRIPTS) {
       if (use === 'passes on') continue;
-      expect(await node.eval(script, [], []).catch(String)).to.match(/UNEXPECTED master \w{20}$/);
+      expect(await node.eval(script, [], []).catch(String)).to.match(/UNEXPECTED master \w{20}\.$/);
     }
   });
 

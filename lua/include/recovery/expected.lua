@@ -1,16 +1,26 @@
 -- The last argument of each script that grants, renews or passes on a lock names the masters that
 -- the locker expects. src/protocol/recovery.ts describes that argument.
 --
--- @include recovery/identity
-local ANY_MASTER, SETTLED_MASTER = 'any', 'settled'
+-- @include recovery/identity recovery/eviction
+local ANY_MASTER, SETTLED_MASTER, ANY_MEMORY = 'any', 'settled', '*'
 local MAX_PAUSE_MS = 10000
+local ADDRESS_END_LENGTH = 12
 
--- Returns an error with the ID of this master, unless the locker expects this master.
+-- Returns an error with the ID and the memory state of this master, unless the locker expects both.
 local function refusalUnless(expected)
   if expected == ANY_MASTER then return nil end
+  local function names(text) return string.find(expected, text, 1, true) end
+  local hasAddress = names(string.sub(tostring(redis), -ADDRESS_END_LENGTH))
+  if hasAddress and names('=' .. evictionsToWatch() .. ':') then return nil end
+
   local id, ranMs, wasPromoted = readIdentity()
   -- A replica refuses each write by itself.
-  if not id or string.find(expected, id, 1, true) then return nil end
-  if expected == SETTLED_MASTER and ranMs >= MAX_PAUSE_MS and not wasPromoted then return nil end
-  return redis.error_reply('UNEXPECTED master ' .. id)
+  if not id or names(id .. ANY_MEMORY) then return nil end
+  local memoryState, evictions = readMemoryState()
+  if names(id .. memoryState) then return nil end
+
+  local mayHaveEvictedLocks = (tonumber(evictions) or 0) > 0
+  local isSettled = ranMs >= MAX_PAUSE_MS and not wasPromoted and not mayHaveEvictedLocks
+  if isSettled and expected == SETTLED_MASTER then return nil end
+  return redis.error_reply('UNEXPECTED master ' .. id .. memoryState)
 end

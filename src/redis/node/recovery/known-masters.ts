@@ -19,11 +19,11 @@ export interface Route {
 }
 
 /** All times but `since` are those of `KnownMasters.now`. */
-export interface KnownMaster extends Pick<Introduction, 'id' | 'since'> {
-  /** The ID together with the Lua address. */
-  readonly idAndAddress: string;
+export interface KnownMaster extends Omit<Introduction, 'ranMs' | 'sinceAgoMs'> {
+  /** The ID, the memory state and the Lua address, as most scripts name the master. */
+  readonly fullName: string;
   readonly route: Route;
-  /** When the master has taken over at the latest; -Infinity without a sign of a predecessor. */
+  /** When the master has taken over or evicted locks at the latest; otherwise -Infinity. */
   readonly tookOverAt: number;
   /** The value of `takeoverCount` just after this process has learned of that takeover, or 0. */
   readonly takeoverNumber: number;
@@ -105,6 +105,12 @@ export class KnownMasters {
     if (master !== undefined) master.heardAt = this.now();
   }
 
+  /** Takes back what a master has confirmed in the last `ms`. */
+  doubt(id: string, ms: number): void {
+    const master = this.#byId.get(id);
+    if (master !== undefined) master.heardAt = Math.min(master.heardAt, this.now() - ms);
+  }
+
   reconnected(): void {
     this.#reconnectedAt = this.now();
   }
@@ -123,16 +129,22 @@ export class KnownMasters {
     this.#anonymousAt = typeof reply === 'string' ? now : -Infinity;
     if (typeof reply === 'string') return;
 
-    const {id, luaAddress, since, sinceAgoMs} = reply;
+    const {id, luaAddress, memoryState, counts, reason, since, sinceAgoMs} = reply;
     if (earlier !== undefined && earlier.id !== id) this.#forget(earlier, reply);
     const before = this.#byId.get(id) ?? {...NO_TAKEOVER, firstMetAt: now};
     const takeover = since > before.since && {
+      reason,
       since,
       tookOverAt: now - sinceAgoMs,
       takeoverNumber: (takeovers += 1),
     };
-    const idAndAddress = id + luaAddress;
-    this.#byId.set(id, {...before, ...takeover, id, idAndAddress, route, metAt: now, heardAt: now});
+    const present = {id, luaAddress, memoryState, counts, route, metAt: now, heardAt: now};
+    this.#byId.set(id, {
+      ...before,
+      ...takeover,
+      ...present,
+      fullName: id + memoryState + luaAddress,
+    });
     this.#version += 1;
   }
 
@@ -145,4 +157,9 @@ export class KnownMasters {
   }
 }
 
-const NO_TAKEOVER = {since: 0, tookOverAt: -Infinity, takeoverNumber: 0};
+const NO_TAKEOVER = {
+  reason: 'takeover',
+  since: 0,
+  tookOverAt: -Infinity,
+  takeoverNumber: 0,
+} as const;

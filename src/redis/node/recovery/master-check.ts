@@ -13,13 +13,25 @@
 // A pause needs a sign of a predecessor: the marker in Redis names one, or this process has met one.
 // So a new Redis, a flush and a new process cause no pause. A server that does not say who it is
 // gets no check.
+//
+// An eviction that can have reached locks counts as a takeover (lua/include/recovery/eviction.lua).
 
+import {MAX_RECOVERY_PAUSE_MS} from '../../../common/recovery-pause.js';
 import {warnOnce} from '../../../common/runtime.js';
-import {ANY_MASTER, SETTLED_MASTER} from '../../../protocol/recovery.js';
+import {
+  ANY_MASTER,
+  ANY_MEMORY,
+  canEvictLocks,
+  endOfAddress,
+  isTight,
+  SETTLED_MASTER,
+  type PauseReason,
+  type Unexpected,
+} from '../../../protocol/recovery.js';
 import {pauseError} from '../../errors/explain.js';
 import type {Node} from '../node.js';
 import type {ScriptCall} from '../script-call.js';
-import {CHECKED_SCRIPTS} from './checked-scripts.js';
+import {CHECKED_SCRIPTS, type ScriptUse} from './checked-scripts.js';
 import type {KnownMaster} from './known-masters.js';
 import {knownMastersAt, meet, type Occasion} from './meeting.js';
 
@@ -32,7 +44,7 @@ const ADDRESS_MS = 1000;
 /** How often a locker in use meets its master again, which keeps the marker alive. */
 const MEET_EVERY_MS = 300_000;
 
-/** The pause after a meeting that has found no master. */
+/** The pause after a meeting that has found no master, or a master that keeps evicting. */
 const MEET_AGAIN_MS = 1000;
 
 /**
@@ -48,6 +60,7 @@ const INFO_IS_FORBIDDEN =
 export interface Pause {
   /** The index of the node. */
   readonly node: number;
+  readonly reason: PauseReason;
   /** For how long the pause lasts for that caller. */
   readonly remainingMs: number;
 }
@@ -76,7 +89,8 @@ export class MasterCheck {
   /** The meetings under way, by the ID of the master that has refused a call, or else by "". */
   readonly #meetings = new Map<string, Promise<void>>();
   #askedAt = -Infinity;
-  #reportedTakeover = 0;
+  /** When the pause ends that `onPause` has reported. */
+  #reportedUntil = -Infinity;
 
   constructor(node: Node, options: MasterCheckOptions) {
     this.#node = node;
@@ -100,20 +114,20 @@ export class MasterCheck {
 
     let expected = '';
     for (const master of masters) {
-      if (this.#pauseLeftMs(master, call, now) > 0) continue;
-      expected += now - master.heardAt < ADDRESS_MS ? master.idAndAddress : master.id;
+      if (this.#pauseLeftMs(master, call, now) <= 0) expected += this.#nameOf(master, use, now);
     }
-    for (const id of this.#guests) if (known.get(id) === undefined) expected += id;
+    for (const id of this.#guests) if (known.get(id) === undefined) expected += id + ANY_MEMORY;
     return expected;
   }
 
   /** Notes that the server has executed a call, whose last argument was `expected`. */
   accepted({script, firstKey}: ScriptCall, expected: string): void {
-    if (expected === this.#masters[0]?.idAndAddress || CHECKED_SCRIPTS.get(script) === 'passes on')
-      return;
+    const isUnchecked = expected === this.#masters[0]?.fullName;
+    if (isUnchecked || CHECKED_SCRIPTS.get(script) === 'passes on') return;
     const known = this.#node.knownMasters;
-    for (const {id, idAndAddress} of this.#masters) {
-      if (expected.includes(id) && !expected.includes(idAndAddress)) known.heardFrom(id);
+    for (const {id, luaAddress} of this.#masters) {
+      if (expected.includes(id) && !expected.includes(endOfAddress(luaAddress)))
+        known.heardFrom(id);
     }
     if (expected === SETTLED_MASTER) this.#meetIfDue(firstKey, known.now());
     // A locker that only inspects, or only counts calls, needs no `INFO`.
@@ -121,17 +135,26 @@ export class MasterCheck {
     this.#options.onUse();
   }
 
+  /** Notes that the server is out of memory, so that the next script looks for evictions. */
+  foundFull(): void {
+    for (const {id} of this.#masters) this.#node.knownMasters.doubt(id, ADDRESS_MS);
+  }
+
   /**
-   * Resolves when a call that the master with this ID has refused can be sent again.
+   * Resolves when a call that a master has refused can be sent again.
    *
    * @throws if the master is in its pause, or does not reply.
    */
-  async admit(id: string, call: ScriptCall): Promise<void> {
+  async admit({id, memoryState}: Unexpected, call: ScriptCall): Promise<void> {
     const node = this.#node;
     const known = node.knownMasters;
     // The meeting that has gone with the first call of a locker will soon tell.
     if (known.get(id) === undefined) await this.#meetings.get('')?.catch(() => {});
-    if (known.get(id) === undefined) await this.#meet(id, call.firstKey, 'refusal');
+    const before = known.get(id);
+    if (before === undefined) await this.#meet(id, call.firstKey, 'refusal');
+    else if (before.memoryState !== memoryState && !this.#isJustPaused(before, call)) {
+      await this.#meet(id, before.route.key, 'eviction');
+    }
 
     const master = known.get(id);
     const isHere = this.#mastersAt(call.firstKey).some((each) => each.id === id);
@@ -141,13 +164,13 @@ export class MasterCheck {
     }
     if (master === undefined) return;
 
-    const remainingMs = Math.ceil(this.#pauseLeftMs(master, call, known.now()));
+    const now = known.now();
+    const remainingMs = Math.ceil(this.#pauseLeftMs(master, call, now));
     if (remainingMs <= 0) return;
-    if (master.takeoverNumber > this.#reportedTakeover) {
-      this.#reportedTakeover = master.takeoverNumber;
-      this.#options.onPause({node: node.index, remainingMs});
-    }
-    throw pauseError(remainingMs);
+    const {reason, tookOverAt} = master;
+    if (now >= this.#reportedUntil) this.#options.onPause({node: node.index, reason, remainingMs});
+    this.#reportedUntil = tookOverAt + this.#options.maxPauseMs;
+    throw pauseError(reason, remainingMs);
   }
 
   /** Meets the master of a key, although no call needs that yet. @throws {NodeError} */
@@ -161,6 +184,31 @@ export class MasterCheck {
     return this.#mastersAt(key).some(
       ({takeoverNumber, tookOverAt}) => takeoverNumber > count && now - tookOverAt < RECLAIM_MS,
     );
+  }
+
+  /** Whether the master may evict a lock again that has just been put back. */
+  isEvicting(key: string): boolean {
+    const now = this.#node.knownMasters.now();
+    return this.#mastersAt(key).some((master) => hasJustEvicted(master, now));
+  }
+
+  /** Returns how a script names a master, and so how much that script has to check. */
+  #nameOf(master: KnownMaster, use: ScriptUse, now: number): string {
+    const {id, memoryState, luaAddress, fullName} = master;
+    const isFresh = now - master.heardAt < ADDRESS_MS;
+    // A master that keeps evicting would refuse each call, also those that no pause concerns.
+    const ignoresEvictions =
+      use === 'goes on' ? hasJustEvicted(master, now) : this.#options.maxPauseMs === 0;
+    if (!isFresh) return id + (ignoresEvictions ? ANY_MEMORY : memoryState);
+    // A renewal that finds its lock evicted must know why, however empty the server was a second ago.
+    const mustLook = use === 'goes on' ? canEvictLocks(memoryState) : isTight(memoryState);
+    return mustLook && !ignoresEvictions ? id + memoryState + endOfAddress(luaAddress) : fullName;
+  }
+
+  /** Whether another meeting could only prolong a pause by less than a second. */
+  #isJustPaused(master: KnownMaster, call: ScriptCall): boolean {
+    const now = this.#node.knownMasters.now();
+    return now - master.metAt < MEET_AGAIN_MS && this.#pauseLeftMs(master, call, now) > 0;
   }
 
   #mastersAt(key: string): readonly KnownMaster[] {
@@ -199,3 +247,6 @@ export class MasterCheck {
     return meeting;
   }
 }
+
+const hasJustEvicted = ({reason, tookOverAt}: KnownMaster, now: number): boolean =>
+  reason === 'eviction' && now - tookOverAt < MAX_RECOVERY_PAUSE_MS;

@@ -18,6 +18,7 @@ import type {KnownMaster, Route} from './known-masters.js';
 /** A pending meeting counts as an attempt to use the server, so it ends early unless a call waits. */
 const TIMEOUTS_MS: Readonly<Record<Occasion, number>> = {
   refusal: 10_000,
+  eviction: 10_000,
   call: 2000,
   'look-out': 2000,
 };
@@ -29,10 +30,11 @@ const MAX_CLUSTER_MARKERS = 50_000;
 const AS_TEXT: Script = {...meetMaster, sha1: ''};
 
 /**
- * Why a meeting takes place. `refusal`: an unknown master has refused a call. `call`: a call goes
- * with the meeting. `look-out`: no call is waiting.
+ * Why a meeting takes place. `refusal`: an unknown master has refused a call. `eviction`: a known
+ * master has done so because of its memory. `call`: a call goes with the meeting.
+ * `look-out`: no call is waiting.
  */
-export type Occasion = 'refusal' | 'call' | 'look-out';
+export type Occasion = 'refusal' | 'eviction' | 'call' | 'look-out';
 
 /** Returns the known masters of the server that has a key. */
 export function knownMastersAt(node: Node, key: string): readonly KnownMaster[] {
@@ -90,7 +92,7 @@ async function ask(
   earlier?: KnownMaster,
 ): Promise<void> {
   const known = node.knownMasters;
-  const script = occasion === 'look-out' ? meetMaster : AS_TEXT;
+  const script = occasion === 'call' || occasion === 'refusal' ? AS_TEXT : meetMaster;
   const askBy = async ({key, markerKey}: Route): Promise<void> => {
     const keys = markerKey === undefined ? [key] : [key, markerKey];
     const args = experienceWith(node, key, earlier);
@@ -117,14 +119,14 @@ async function ask(
 
 /** Returns the arguments of the script: what this process has seen of the server so far. */
 function experienceWith(node: Node, key: string, earlier: KnownMaster | undefined): string[] {
-  if (earlier === undefined) return ['', '', ''];
+  if (earlier === undefined) return ['', '', '', ''];
   const known = node.knownMasters;
   const now = known.now();
   // In a Cluster, a key can move to a master that has run beside the earlier one, without a loss.
   const heardAgoMs = node.client.isCluster === true ? Infinity : now - earlier.heardAt;
   const failedAgoMs = node.clock.now() - node.serverOf(key).outage.failedAt;
   const cutOffAgoMs = Math.min(now - known.reconnectedAt, failedAgoMs);
-  return [earlier.id, textOf(heardAgoMs), textOf(cutOffAgoMs)];
+  return [earlier.id, textOf(heardAgoMs), textOf(cutOffAgoMs), earlier.counts];
 }
 
 const textOf = (ms: number): string => (ms === Infinity ? '' : String(Math.ceil(ms)));
