@@ -2,6 +2,7 @@ import {setTimeout as pause} from 'node:timers/promises';
 
 import {QuorumError, type LockInfo, type Locker} from '../index.js';
 import {printable} from '../common/printable.js';
+import {messageForOperator} from '../common/omissions.js';
 import type {Context} from './command.js';
 import {allHeld} from './held.js';
 import {ageText, nameCell, holderText, waitersText} from './lock-text.js';
@@ -25,7 +26,8 @@ export async function watchLocks(
   for (;;) {
     const lines = await linesOf(locker, prefix, ended).catch((error: unknown) => {
       // Show the error in place of the table and keep watching, because Redis may be back soon.
-      if (error instanceof QuorumError) return [printable(withCommandLineAdvice(error.message))];
+      if (error instanceof QuorumError)
+        return [printable(withCommandLineAdvice(messageForOperator(error)))];
       throw error;
     });
     stdout.write(stdout.isTTY === true ? redrawn(lines, stdout) : `${lines.join('\n')}\n\n`);

@@ -27,6 +27,7 @@ import type {Lease} from '../lease/lease.js';
 import type {Quorum} from '../lease/quorum.js';
 import type {Retries} from '../lease/retries.js';
 import {holdOf, type Lock} from '../lock/lock.js';
+import {LOSS} from '../lock/loss-reasons.js';
 import type {Job} from '../options/job.js';
 import type {Request} from '../options/request.js';
 import type {RunningSections} from '../sections/running-sections.js';
@@ -41,8 +42,8 @@ export interface JobParts {
   readonly issuer: Issuer;
   readonly sections: RunningSections;
   readonly records: RunRecords;
-  /** `signal` aborts when the present caller is refused, and `begun` when the locker closes. */
-  readonly closing: {readonly signal: AbortSignal; readonly begun: AbortSignal};
+  /** `newWork` aborts when the present caller is refused, and `begun` when the locker closes. */
+  readonly closing: {readonly newWork: AbortSignal; readonly begun: AbortSignal};
 }
 
 /** A request outlasts the deadline by this much, or its "no reply" would hide the earlier errors. */
@@ -117,7 +118,7 @@ export class JobCall {
 
   /** Resolves to undefined if the lock is busy. */
   async #tryAcquire(request: Request, heldUp: readonly JobCall[]): Promise<Acquired | undefined> {
-    const {signal: closing} = this.#parts.closing;
+    const {newWork: closing} = this.#parts.closing;
     for (const call of heldUp) await this.#persist(closing, () => call.#releaseAtEnd());
 
     const acquired = await this.#ask(request);
@@ -156,6 +157,10 @@ export class JobCall {
       // a release would let the next run begin while this run is still stopping.
       stopWatching = onAbort(lock.signal, () => hold.isDetached || onLost(lock.signal.reason));
       checkDone('work', await section.enter(() => Promise.resolve(work(lock))));
+    } catch (error) {
+      stopWatching?.();
+      hold.stopWork(LOSS.sectionFailed);
+      throw error;
     } finally {
       stopWatching?.();
       section.endFlow();

@@ -15,6 +15,7 @@ export const LOSS = {
     'it was adopted before, has expired or was released. Acquire the lock anew, or pass `detach` a longer time',
   lockerClosed:
     'its locker was closed. To let work finish first, call `locker.close({waitMs})` with enough time',
+  sectionFailed: 'its section has thrown an error, so the rest of its work has to stop',
   outerSectionEnded:
     'the section around it has ended. Await the inner section before the outer one returns',
 } as const;

@@ -8,7 +8,7 @@ import {MAX_TIMER_MS, unref, warnOnce} from '../common/runtime.js';
 import {givenNames} from '../lease/names.js';
 import type {Request} from '../options/request.js';
 
-/** The time that work gets to stop, as in `locker.close()`. */
+/** The time that work gets to stop. */
 const GRACE_MS = 10_000;
 
 /** Call this when a lock is lost after `heldMs`, and clear the timer when its work has ended. */

@@ -1,14 +1,15 @@
 import {checkOptions, checkWhole} from '../common/check.js';
 import {MS} from './checks.js';
 
+export const DEFAULT_WAIT_MS = 10_000;
+
 /** How a locker closes. */
 export interface CloseOptions {
   /**
-   * How many milliseconds to wait for running work, or `Infinity`. If you set it, `close` waits for
-   * all locks, however they were acquired. Without it, `close` waits 10 s for sections and `await
-   * using` blocks, and releases other locks from `acquire` at once.
+   * How many milliseconds to wait for running work, or `Infinity`. `0` says that no work is
+   * running, as at the end of a test, and releases all locks at once.
    *
-   * @defaultValue none
+   * @defaultValue 10_000, or what another call of `close` passes
    */
   readonly waitMs?: number | undefined;
 }

@@ -5,8 +5,10 @@ import {
   typeError,
   type OptionNames,
 } from '../common/check.js';
+import {checkNameOfRun} from '../common/name.js';
 import {MAX_TIMER_MS} from '../common/runtime.js';
 import type {QuorumError} from '../errors.js';
+import {parseResult, serializeResult} from '../protocol/result-text.js';
 import {resolveAcquire, type AcquireOptions} from './acquire.js';
 import {checkFallback, checkResource, MS} from './checks.js';
 import type {LockerSettings} from './locker-settings.js';
@@ -42,14 +44,15 @@ export interface OnceOptions<T = unknown, Fallback = never> extends Pick<
   /**
    * Returns the text that Redis stores for a result. Not called for `undefined`.
    *
-   * @defaultValue JSON.stringify
+   * @defaultValue JSON that keeps dates, maps, sets, bytes and all numbers. With `parse`, plain
+   *   `JSON.stringify`.
    */
   readonly serialize?: ((result: T) => string) | undefined;
 
   /**
    * Converts the stored text back into the result, for every caller.
    *
-   * @defaultValue JSON.parse
+   * @defaultValue reads JSON, and the default of `serialize`
    */
   readonly parse?: ((text: string) => T) | undefined;
 }
@@ -82,12 +85,14 @@ export function resolveOnce<T>(
   settings: LockerSettings,
 ): OnceSettings<T> {
   checkResource(resource, settings);
+  checkNameOfRun(resource);
   checkOptions<OnceOptions<T, unknown>>(options, ONCE);
   const {
     keepMs = 0,
     ifUnavailable,
-    serialize = JSON.stringify,
-    parse = parseJson,
+    // The `parse` of an application expects plain JSON.
+    serialize = options.parse === undefined ? serializeResult : JSON.stringify,
+    parse = parseResult,
     ...acquire
   } = options;
   if (typeof keepMs !== 'function') checkWhole('keepMs', keepMs, 0, MS, MAX_TIMER_MS);
@@ -95,7 +100,7 @@ export function resolveOnce<T>(
   if (typeof serialize !== 'function') throw typeError('serialize', 'a function', serialize);
   if (typeof parse !== 'function') throw typeError('parse', 'a function', parse);
 
-  const request = resolveAcquire(resource, acquire, settings);
+  const request = {...resolveAcquire(resource, acquire, settings), isOfOnce: true};
   return {keepMs, ifUnavailable, request, serialize, parse};
 }
 
@@ -111,17 +116,3 @@ export function keepMsOf<T>({keepMs}: OnceSettings<T>, result: T): number {
   // token, for example.
   return Math.min(Math.max(Math.floor(returned), 0), MAX_TIMER_MS);
 }
-
-/**
- * Parses JSON, but hides the error of `JSON.parse`, which quotes a part of the text. The text may
- * be a secret.
- */
-const parseJson: typeof JSON.parse = (text) => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw new TypeError(
-      'Expected `parse` to read the text that `serialize` returns: without it that must be JSON',
-    );
-  }
-};

@@ -75,7 +75,7 @@ export function clientChecks<Client extends SupportedClient>(
       try {
         await body({one, other, client});
       } finally {
-        await Promise.all([one.close(), other.close()]);
+        await Promise.all([one.close({waitMs: 0}), other.close({waitMs: 0})]);
         await disconnect(client);
         await disconnect(second);
       }
@@ -178,7 +178,7 @@ export function clientChecks<Client extends SupportedClient>(
         const impatient = new Locker(pair.client, {nodeTimeoutMs: 100});
         await send('CLIENT', 'PAUSE', String(pauseMs));
         const outcome = await impatient.tryAcquire(name).catch((error: unknown) => error);
-        await impatient.close();
+        await impatient.close({waitMs: 0});
         const timeoutMs = 3 * pauseMs;
         await pair.other.using(name, {timeoutMs}, work);
         // `using` also succeeds if its release fails. So a second one has to show that the lock is
@@ -208,13 +208,13 @@ export function clientChecks<Client extends SupportedClient>(
       async (pair) => {
         const name = newName();
         const lock = await pair.one.acquire(name);
-        await pair.one.close();
+        await pair.one.close({waitMs: 0});
         assert(lock.signal.aborted, 'the holder was not told');
         const next = await pair.other.tryAcquire(name);
         assert(next !== undefined, 'the lock is still held');
         const again = new Locker(pair.client);
         await again.using(newName(), () => {});
-        await again.close();
+        await again.close({waitMs: 0});
       },
     ),
   ];

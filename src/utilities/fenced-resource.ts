@@ -1,4 +1,4 @@
-import {clientWithTimeoutOf, type SupportedClient} from '../redis/clients/index.js';
+import {unwatchedClientOf, type SupportedClient} from '../redis/clients/index.js';
 import {fencedWrite} from '../redis/utility-scripts.generated.js';
 import {Arguments, FROM_ZERO} from './arguments.js';
 import {isYes, textAt} from './replies.js';
@@ -29,7 +29,7 @@ export class FencedResource {
    */
   constructor(client: SupportedClient, key: string) {
     new Arguments(NAME).name('key', key);
-    this.#client = clientWithTimeoutOf(client);
+    this.#client = unwatchedClientOf(client);
     this.#key = key;
   }
 

@@ -1,4 +1,5 @@
 import {recogniseAcrossCopies} from '../common/across-copies.js';
+import {withoutAddresses} from '../common/addresses.js';
 
 /** The server replied to a utility with an error. */
 export class ScriptError extends Error {
@@ -13,7 +14,7 @@ export class ScriptError extends Error {
 
   /** `cause` is what the client rejected with. */
   constructor(script: string, code: string, message: string, options?: ErrorOptions) {
-    super(`${script}: ${code} ${message}`, options);
+    super(`${script}: ${withoutAddresses(`${code} ${message}`)}`, options);
     this.script = script;
     this.code = code;
   }

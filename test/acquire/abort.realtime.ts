@@ -4,6 +4,7 @@ import {setTimeout as pass} from 'node:timers/promises';
 
 import {listenersOf} from '../support/listeners.js';
 import {rejectionOf} from '../support/rejection.js';
+import {TestLocker} from '../support/test-locker.js';
 import {until} from '../support/until.js';
 import {newName} from '../support/names.js';
 import {keyOf, Nodes} from '../support/nodes.js';
@@ -74,7 +75,7 @@ for (const count of [1, 3]) {
 
     it('and a timeout end a wait for another process at once', async () => {
       const name = newName();
-      await using other = new Locker(nodes.connect());
+      await using other = new TestLocker(nodes.connect());
       const lock = await other.acquire(name);
       await nodes.haveAll(keyOf(name), lock.token);
       const controller = new AbortController();

@@ -31,7 +31,8 @@ describe('a process that waits for many names', () => {
       // If the standby had lost a place, the latecomer would get that lock and keep it.
       await holder.run(() => Promise.all(held.map((lock) => lock.release())));
       expect(await standby.run(() => Promise.all(waiting))).to.have.lengthOf(names.length);
-      for (const each of [latecomer, standby, holder]) await each.run((locker) => locker.close());
+      for (const each of [latecomer, standby, holder])
+        await each.run((locker) => locker.close({waitMs: 0}));
     });
   }
 });

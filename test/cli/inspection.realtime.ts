@@ -160,6 +160,16 @@ describe('holdfast who, list and release', () => {
     expect(one.stderr).to.contain('ends with a line break');
   });
 
+  it('warns of "undefined" in a name, but not with --quiet, because cron would send a mail', async () => {
+    const name = `${newName()}:undefined`;
+    const runs = [[], ['--quiet']].map((options) =>
+      holdfast(urls, ['run', name, '--shared', ...options, '--', 'true']),
+    );
+    await Promise.all(runs.map(({ended}) => ended));
+
+    expect(runs.map(({stderr}) => stderr.includes('"undefined"'))).to.deep.equal([true, false]);
+  });
+
   it('warns of a setting that makes locks unsafe, even with --quiet', async () => {
     await using server = await startRedis();
     const one = holdfast([`${server.url}/1`, `${server.url}/2`], ['run', 'x', '-q', '--', 'true']);

@@ -1,5 +1,4 @@
 import {expect} from 'chai';
-import {Locker} from 'holdfast';
 import type {Redis} from 'ioredis';
 import {spawn} from 'node:child_process';
 import {once} from 'node:events';
@@ -8,6 +7,7 @@ import {isRunning, isStopped} from '../support/is-running.js';
 import {newName} from '../support/names.js';
 import {at} from '../support/nodes.js';
 import {freePort} from '../support/servers/free-port.js';
+import {TestLocker} from '../support/test-locker.js';
 import {layouts, oneNode} from '../support/topologies.js';
 import {haveReplicated} from '../support/servers/start-replicated.js';
 import {startRedis} from '../support/servers/start-redis.js';
@@ -65,7 +65,7 @@ describe('holdfast run', function () {
     (await redis.exists(`lock:${name}`)) === 1;
 
   describe('while the lock is held,', () => {
-    it('warns when a shell would read the arguments in another way', async () => {
+    it('refuses to let a shell read the arguments in another way', async () => {
       const script = 'printf "%s" "$0 $1"';
 
       const joined = run([newName(), '--shell', '--', 'echo', 'a; echo b']);
@@ -73,7 +73,7 @@ describe('holdfast run', function () {
       const whole = run([newName(), '--shell', '--', script]);
       await Promise.all([joined.ended, plain.ended, whole.ended]);
 
-      expect(joined.stdout).to.equal('a\nb\n');
+      expect(joined.stdout).to.equal('');
       expect(joined.stderr).to.contain('as one argument');
       expect([plain.stderr, whole.stderr]).to.deep.equal(['', '']);
     });
@@ -164,7 +164,7 @@ describe('holdfast run', function () {
 
     it('75 when somebody else holds the lock, or the one given for that', async () => {
       const name = newName();
-      await using locker = new Locker(redis);
+      await using locker = new TestLocker(redis);
       await locker.acquire(name);
 
       const all = await Promise.all([
@@ -181,7 +181,7 @@ describe('holdfast run', function () {
   describe('is sent a signal', () => {
     it('while it waits: exits, and leaves no key', async () => {
       const name = newName();
-      await using locker = new Locker(redis);
+      await using locker = new TestLocker(redis);
       const lock = await locker.acquire(name);
       const one = run([name, '--', 'echo', 'ran']);
       await until(() => one.stderr.includes('Waiting'));

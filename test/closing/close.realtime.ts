@@ -1,6 +1,7 @@
 import {expect} from 'chai';
 import {Locker, LockLostError, type Lock} from 'holdfast';
 
+import {TestLocker} from '../support/test-locker.js';
 import {until} from '../support/until.js';
 import {newName} from '../support/names.js';
 import {keyOf, Nodes} from '../support/nodes.js';
@@ -17,13 +18,13 @@ describe('closing a locker', () => {
 
   afterEach(() => nodes.heal());
 
-  it('aborts the signals of its locks and releases them, also at the end of an await using block', async () => {
+  it('aborts the signals of its locks and releases them, with `waitMs: 0`', async () => {
     const names = [newName(), newName()];
     const reasons: unknown[] = [];
     const ended: string[] = [];
     let locks: Lock[];
     {
-      await using locker = new Locker(nodes.connect(), {ttlMs: 60_000});
+      await using locker = new TestLocker(nodes.connect(), {ttlMs: 60_000});
       for (const event of ['released', 'lost'] as const) locker.on(event, () => ended.push(event));
       locks = await Promise.all(names.map((name) => locker.acquire(name)));
       for (const {signal} of locks) {

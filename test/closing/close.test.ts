@@ -2,9 +2,11 @@ import {expect} from 'chai';
 import {Locker, LockerClosedError} from 'holdfast';
 import {MemoryRedis} from 'holdfast/testing';
 import {Redis} from 'ioredis';
+import {mock} from 'node:test';
 
 import {PendingTimers} from '../support/pending-timers.js';
 import {rejectionOf} from '../support/rejection.js';
+import {TestLocker} from '../support/test-locker.js';
 import {until} from '../support/until.js';
 import {MemoryNodes} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
@@ -44,7 +46,7 @@ describe('closing a locker', () => {
       const redis = new MemoryRedis();
       const close = async (): Promise<void> => {
         for (let step = 0; step < steps; step += 1) await Promise.resolve();
-        await locker.close();
+        await locker.close({waitMs: 0});
       };
       let closed: Promise<void> | undefined;
       const locker = new Locker({
@@ -76,7 +78,7 @@ describe('closing a locker', () => {
     ];
     await until(async () => (await nodes.count(queueKeyOf(theirs))) === 3);
 
-    await Promise.all([locker.close(), locker.close()]);
+    await Promise.all([locker.close(), locker.close({waitMs: 0})]);
     const errors = [...(await Promise.all(waiting)), await rejectionOf(locker.acquire('x'))];
 
     for (const error of errors) expect(error).to.be.an.instanceOf(LockerClosedError);
@@ -108,7 +110,7 @@ describe('closing a locker', () => {
     using timers = new PendingTimers();
     await locker.acquire(newName());
 
-    await locker.close();
+    await locker.close({waitMs: 0});
 
     expect(await Promise.all(clients.map((client) => client.ping()))).to.include('PONG');
     await until(() => timers.count === 0);
@@ -126,7 +128,7 @@ describe('closing a locker', () => {
           return listener;
         };
       }
-      await using holder = new Locker(nodes.connect(), {ttlMs: 30_000});
+      await using holder = new TestLocker(nodes.connect(), {ttlMs: 30_000});
       const locker = new Locker(clients, {ttlMs: 30_000});
       await holder.acquire(name);
       if (moment === 'before') for (const proxy of nodes.proxies) proxy.hold();
@@ -145,6 +147,20 @@ describe('closing a locker', () => {
   }
 });
 
+describe('closing a locker with `waitMs: 0`', () => {
+  it('releases a forgotten lock although the timers of a test stand still', async () => {
+    const redis = new MemoryRedis();
+    const locker = new Locker(redis);
+    await locker.acquire('a');
+
+    const frozen = mock.method(globalThis, 'setTimeout', () => 0);
+    await locker.close({waitMs: 0}).finally(() => frozen.mock.restore());
+
+    await using other = new Locker(redis);
+    expect(await other.inspect('a')).to.include({isHeld: false});
+  });
+});
+
 describe('closing a locker, in virtual time', () => {
   const nodes = new MemoryNodes();
 
@@ -154,7 +170,7 @@ describe('closing a locker, in virtual time', () => {
     for (const node of nodes.all) node.pause();
     const startedAt = nodes.clock.monotonic();
 
-    await holder.run((locker) => locker.close());
+    await holder.run((locker) => locker.close({waitMs: 0}));
 
     expect(nodes.clock.monotonic() - startedAt).to.be.below(1000);
   });

@@ -41,7 +41,7 @@ describe('a process with releaseOnExit', () => {
     });
   }
 
-  it('that handles the signal itself releases each lock when its section has ended', async () => {
+  it('that handles the signal itself releases each lock when its work has ended', async () => {
     const topology = await oneNode.get();
     const {place, direct} = topology;
     const name = newName();
@@ -53,7 +53,7 @@ describe('a process with releaseOnExit', () => {
     child.kill('SIGTERM');
     const [code] = await once(child, 'exit');
 
-    expect(await next).to.equal('yes');
+    expect(await next).to.equal('with both locks');
     expect(code).to.equal(0);
   });
 

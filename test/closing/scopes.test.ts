@@ -6,7 +6,7 @@ import {MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {newName} from '../support/names.js';
 import {rejectionOf} from '../support/rejection.js';
 import {oneNode} from '../support/topologies.js';
-import {nextWarning} from '../support/warning.js';
+import {nextWarning, Warnings} from '../support/warning.js';
 
 const semaphoreOf = ({locker}: Process) => locker.semaphore('s', {permits: 1});
 
@@ -70,20 +70,29 @@ describe('a locker that closes without waitMs', () => {
     expect(job.isDone).to.equal(true);
   }
 
-  it('tells an `await using` block to stop, and renews its lock until the block ends', async () => {
+  it('lets an `await using` block finish', async () => {
     const {lock, ended} = await beginBlock(5000);
+
+    expect(await nodes.clock.until(close())).to.be.within(4900, 5100);
+
+    expect([await ended, lock.signal.aborted]).to.deep.equal([undefined, false]);
+    expect(await isHeld()).to.equal(false);
+  });
+
+  it('tells a block to stop after 10 s, and keeps its lock until the block ends', async () => {
+    const {lock, ended} = await beginBlock(11_500);
     const events: string[] = [];
     for (const name of ['released', 'lost'] as const)
       owner.locker.on(name, () => events.push(name));
 
     const closing = close();
-    await nodes.clock.advance(1);
+    await nodes.clock.advance(10_001);
     expect(lock.signal.reason).to.include({code: 'ERR_LOCK_LOST'});
     expect(lock.isHeld).to.equal(false);
-    await nodes.clock.advance(4900);
+    await nodes.clock.advance(1400);
     expect([await isHeld(), events]).to.deep.equal([true, []]);
 
-    expect(await nodes.clock.until(closing)).to.be.within(4900, 5100);
+    expect(await nodes.clock.until(closing)).to.be.within(11_400, 11_600);
     expect(await ended).to.equal(lock.signal.reason);
     expect([await isHeld(), events]).to.deep.equal([false, ['released']]);
   });
@@ -93,36 +102,56 @@ describe('a locker that closes without waitMs', () => {
       await using _ = await semaphoreOf(owner).acquire();
       await owner.machine.sleep(3000);
     });
-    const ended = rejectionOf(block);
     await nodes.clock.advance(10);
 
     const closing = close();
     await nodes.clock.advance(2500);
 
     expect(await other.run(() => semaphoreOf(other).tryAcquire())).to.equal(undefined);
-    await nodes.clock.until(Promise.all([closing, ended]));
+    await nodes.clock.until(Promise.all([closing, block]));
     expect(await other.run(() => semaphoreOf(other).tryAcquire())).to.not.equal(undefined);
   });
 
-  it('releases the lock of a block that hangs after 10 s', async () => {
+  it('leaves the lock of a block that hangs to expire, and reports that loss', async () => {
     await beginBlock(60_000);
+    const errors: unknown[] = [];
+    owner.locker.on('lost', ({error}) => errors.push(error.code));
 
-    expect(await nodes.clock.until(close())).to.be.within(10_000, 10_100);
+    expect(await nodes.clock.until(close())).to.be.within(12_000, 12_100);
+    expect([await isHeld(), errors]).to.deep.equal([true, ['ERR_LOCK_LOST']]);
+  });
+
+  it('says within 5 s that it waits for a forgotten lock, and says so only once', async () => {
+    using warnings = new Warnings('HOLDFAST_CLOSE');
+    await owner.run((locker) => locker.acquire('a'));
+
+    const closing = close();
+    await nodes.clock.advance(4000);
+    expect(warnings.messages.join()).to.match(/lock on "a"\. .*`close\({waitMs: 0}\)`/);
+
+    await nodes.clock.until(closing);
+    expect(warnings.messages).to.have.length(1);
+  });
+
+  it('does not warn of a block that ends in time', async () => {
+    using warnings = new Warnings('HOLDFAST_CLOSE');
+    await beginBlock(8000);
+
+    await nodes.clock.until(close());
+
+    expect(warnings.messages).to.deep.equal([]);
+  });
+
+  it('lets a block that ends after `close` free the lock that was left to expire', async () => {
+    const {ended} = await beginBlock(13_000);
+    await nodes.clock.until(close());
+
+    await nodes.clock.until(ended);
+
     expect(await isHeld()).to.equal(false);
   });
 
-  it('releases a lock without a block at once, while it waits for a block', async () => {
-    await owner.run((locker) => locker.acquire('b'));
-    await beginBlock(5000);
-
-    const closing = close();
-    await nodes.clock.advance(10);
-
-    expect([await isHeld('a'), await isHeld('b')]).to.deep.equal([true, false]);
-    await nodes.clock.until(closing);
-  });
-
-  it('waits 10 s for a block that closes it, and then warns of that block', async () => {
+  it('waits for a block that closes it until the time is over, and warns of that block', async () => {
     await beginBlock(3000);
     const warning = nextWarning();
     let closedAfterMs = 0;
@@ -137,12 +166,12 @@ describe('a locker that closes without waitMs', () => {
       ),
     );
 
-    expect(closedAfterMs).to.be.within(10_000, 10_100);
+    expect(closedAfterMs).to.be.within(12_000, 12_100);
     expect(error).to.include({code: 'ERR_LOCK_LOST'});
     expect(await warning)
       .to.include({code: 'HOLDFAST_CLOSE'})
       .and.have.property('message')
-      .that.matches(/lock on "b" .*release the lock before you close its locker/);
+      .that.matches(/lock on "b"\. Release each lock before you close its locker/);
   });
 
   it('keeps the lock of a block when the code that has started the block closes it', async () => {
@@ -151,7 +180,7 @@ describe('a locker that closes without waitMs', () => {
       await owner.machine.sleep(3000);
     };
     const dispatching = owner.machine.run(async () => {
-      const handled = rejectionOf(handle(await owner.locker.acquire('a')));
+      const handled = handle(await owner.locker.acquire('a'));
       await owner.locker.close();
       return handled;
     });
@@ -159,43 +188,30 @@ describe('a locker that closes without waitMs', () => {
     await nodes.clock.advance(2500);
 
     expect(await isHeld()).to.equal(true);
-    expect(await nodes.clock.until(dispatching)).to.include({code: 'ERR_LOCK_LOST'});
+    await nodes.clock.until(dispatching);
     expect(await isHeld()).to.equal(false);
   });
 
   describe('with a leader at work', () => {
-    it('waits for a resignGraceMs that was set, and ends the other work after 10 s', async () => {
-      const job = await lead({resignGraceMs: 30_000});
-      void owner.machine.run(() => owner.locker.using('b', () => new Promise(() => {})));
-      await nodes.clock.advance(10);
-
-      const closing = close();
-      await nodes.clock.advance(11_000);
-
-      expect([await isHeld('a'), await isHeld('b')]).to.deep.equal([true, false]);
-      expect(await nodes.clock.until(closing)).to.be.within(13_900, 14_100);
-      expect(job.isDone).to.equal(true);
-    });
-
     it('keeps the leadership until the work ends, if waitMs is endless', () =>
       expectLeadsUntilDone({}, {waitMs: Infinity}));
 
-    it('keeps the leadership until the work ends, if resignGraceMs is too long for a timer', () =>
-      expectLeadsUntilDone({resignGraceMs: 2 ** 31}, {}));
+    it('gives the leadership up when resignGraceMs is over', async () => {
+      await lead({resignGraceMs: 2000});
 
-    const limits = [
-      ['when resignGraceMs is over', {resignGraceMs: 12_000}, {}, 12_000],
-      ['after 10 s if resignGraceMs was not set', {}, {}, 10_000],
-      ['after waitMs, whatever resignGraceMs says', {resignGraceMs: 30_000}, {waitMs: 2000}, 2000],
-    ] as const;
-    for (const [when, options, closeOptions, ms] of limits) {
-      it(`ends the leadership ${when}`, async () => {
-        await lead(options);
+      const closing = close();
+      await nodes.clock.advance(2100);
 
-        expect(await nodes.clock.until(close(closeOptions))).to.be.within(ms, ms + 100);
-        expect(await isHeld()).to.equal(false);
-      });
-    }
+      expect(await isHeld()).to.equal(false);
+      await nodes.clock.until(closing);
+    });
+
+    it('waits no longer for a longer resignGraceMs', async () => {
+      await lead({resignGraceMs: 30_000});
+
+      expect(await nodes.clock.until(close())).to.be.within(12_000, 12_100);
+      expect(await isHeld()).to.equal(true);
+    });
   });
 });
 

@@ -43,7 +43,7 @@ describe('a locker that is closed with and without `waitMs`', () => {
     const first = locker.close(WAIT);
     await clock.advance(1000);
 
-    await clock.until(Promise.all([first, locker.close({waitMs: 100})]), 200);
+    await clock.until(Promise.all([first, locker.close({waitMs: 100})]), 2200);
 
     expect(lock.isHeld).to.equal(false);
   });

@@ -49,8 +49,8 @@ describe('a section of which one write fails while another write is running', ()
     return await found.promise;
   }
 
-  it('lets the next holder in with Promise.all, and aborts no signal', async () => {
-    expect(await afterFailure('wrong.js')).to.deep.equal({hasRival: true, isAborted: false});
+  it('lets the next holder in with Promise.all, but aborts the signal', async () => {
+    expect(await afterFailure('wrong.js')).to.deep.equal({hasRival: true, isAborted: true});
   });
 
   it('keeps the next holder out in the form that Locks shows', async () => {

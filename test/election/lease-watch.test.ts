@@ -21,14 +21,14 @@ describe('the watch of a lease', () => {
 
   afterEach(async () => {
     watch.stop();
-    await clock.until(locker.close());
+    await clock.until(locker.close({waitMs: 0}));
     clock[Symbol.dispose]();
   });
 
   it('reports nothing while the lock is extended, or after it was stopped', async () => {
     await clock.advance(60_000);
     watch.stop();
-    await clock.until(locker.close());
+    await clock.until(locker.close({waitMs: 0}));
 
     expect(ends).to.deep.equal([]);
     expect(watch.hasEnded).to.equal(false);

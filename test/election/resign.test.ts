@@ -1,8 +1,9 @@
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
-import {LeaderElection, type Leading} from 'holdfast/election';
+import {LeaderElection, type LeaderElectionOptions, type Leading} from 'holdfast/election';
 import {MemoryRedis, VirtualClock} from 'holdfast/testing';
 
+import {Deferred} from '../support/deferred.js';
 import {newName} from '../support/names.js';
 import {Warnings} from '../support/warning.js';
 
@@ -19,6 +20,32 @@ async function warningsOf(lead: Leading): Promise<readonly string[]> {
   await clock.until(Promise.all([locker.close(), campaign]));
   return messages;
 }
+
+describe('a leader whose function ignores its signal', () => {
+  /** Returns whether the function still leads a minute after it has begun to await `resign`. */
+  async function stillLeads(options: LeaderElectionOptions): Promise<boolean> {
+    using clock = new VirtualClock().install();
+    const locker = new Locker(new MemoryRedis({clock}));
+    const isLeader = new Deferred<boolean>();
+
+    const campaign = new LeaderElection(locker, newName(), options).run(async (term) => {
+      await Promise.all([term.resign(), clock.sleep(60_000)]);
+      isLeader.resolve(term.isLeader);
+    });
+    await clock.until(isLeader.promise, 61_000);
+    await clock.until(Promise.all([locker.close(), campaign]));
+    return isLeader.promise;
+  }
+
+  it('keeps its lock until that function returns', async () => {
+    expect(await stillLeads({})).to.equal(true);
+  });
+
+  it('loses its lock if the application has set a limit or a health check', async () => {
+    expect(await stillLeads({resignGraceMs: 45_000})).to.equal(false);
+    expect(await stillLeads({isHealthy: () => true})).to.equal(false);
+  });
+});
 
 describe('a leader that resigns inside its function', () => {
   it('gets a warning if it waits for the end of its own term', async () => {

@@ -29,4 +29,17 @@ describe('NODE_DEBUG=holdfast', () => {
       `HOLDFAST #: nightly has released ${quoted} after # ms, with fencing token #`,
     ]);
   });
+
+  it('names the holder, which the message of the error leaves out', async () => {
+    const topology = await oneNode.get();
+    await using locker = new Locker(topology.connect());
+    await using lock = await locker.acquire(newName(), {label: 'nightly'});
+
+    const args = ['run', ...lock.resources, '--wait', '1s', '--', 'true'];
+    const one = holdfast(topology.place.urls, args, {NODE_DEBUG: 'holdfast'});
+    await one.ended;
+
+    const line = one.stderr.split('\n').find((each) => each.includes('has not acquired'));
+    expect(line).to.include(`held by process ${process.pid} on `).and.include('("nightly")');
+  });
 });

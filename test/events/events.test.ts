@@ -6,6 +6,7 @@ import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
 import {expectRejection, rejectionOf} from '../support/rejection.js';
+import {TestLocker} from '../support/test-locker.js';
 import {clocksAhead} from '../support/time-jump.js';
 import {until} from '../support/until.js';
 import {nextWarning} from '../support/warning.js';
@@ -83,7 +84,7 @@ describe('the events of a locker', () => {
   it('tell when the heartbeat extends a lock', async () => {
     let aheadMs = 0;
     const clocks = clocksAhead(() => aheadMs);
-    await using holder = new Locker(topology.connect(), {ttlMs: 60_000, clocks});
+    await using holder = new TestLocker(topology.connect(), {ttlMs: 60_000, clocks});
     let isExtended = false;
     holder.on('extended', () => (isExtended = true));
     await holder.acquire(newName());

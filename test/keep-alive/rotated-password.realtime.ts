@@ -1,5 +1,5 @@
 import {expect} from 'chai';
-import {Locker, LockLostError} from 'holdfast';
+import {LockLostError} from 'holdfast';
 import {Redis} from 'ioredis';
 
 import {blockUntilRenewed} from '../support/block-until-renewed.js';
@@ -7,6 +7,7 @@ import {newName} from '../support/names.js';
 import {rejectionOf} from '../support/rejection.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
+import {TestLocker} from '../support/test-locker.js';
 import {until} from '../support/until.js';
 import {nextWarning} from '../support/warning.js';
 
@@ -48,7 +49,7 @@ describe('a client whose password is replaced while it runs', () => {
     String(await admin.call('CLIENT', 'LIST', 'TYPE', 'pubsub')).includes(` user=${username} `);
 
   it('starts the worker thread with the new password', async () => {
-    await using locker = new Locker(client, WORKER);
+    await using locker = new TestLocker(client, WORKER);
 
     await replacePassword();
     client.options.password = 'second';
@@ -57,7 +58,7 @@ describe('a client whose password is replaced while it runs', () => {
   });
 
   it('gives the new password to a worker thread that is renewing a lock', async () => {
-    await using locker = new Locker(client, WORKER);
+    await using locker = new TestLocker(client, WORKER);
     const lock = await locker.acquire(newName());
     blockUntilRenewed(lock);
 
@@ -76,7 +77,7 @@ describe('a client whose password is replaced while it runs', () => {
   });
 
   it('subscribes again with the new password', async () => {
-    await using locker = new Locker(client);
+    await using locker = new TestLocker(client);
     await locker.acquire(newName());
     await until(isSubscribed);
 
@@ -88,7 +89,7 @@ describe('a client whose password is replaced while it runs', () => {
   });
 
   it('warns if the options still have the old password, and explains the loss of a lock', async () => {
-    await using locker = new Locker(client, {...WORKER, ttlMs: 1000});
+    await using locker = new TestLocker(client, {...WORKER, ttlMs: 1000});
     const warning = nextWarning();
 
     await replacePassword();

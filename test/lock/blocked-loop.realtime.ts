@@ -1,16 +1,16 @@
 import {expect} from 'chai';
-import {Locker} from 'holdfast';
 import {setImmediate as nextTurn} from 'node:timers/promises';
 
 import {block} from '../support/block.js';
 import {newName} from '../support/names.js';
+import {TestLocker} from '../support/test-locker.js';
 import {oneNode} from '../support/topologies.js';
 
 describe('a holder whose event loop is blocked until after the deadline of its calls', () => {
   it('gets the replies that have arrived meanwhile', async () => {
     const topology = await oneNode.get();
     // A call that asks once has a deadline of 2 s then.
-    await using locker = new Locker(topology.connect(), {timeoutMs: 2000, ttlMs: 60_000});
+    await using locker = new TestLocker(topology.connect(), {timeoutMs: 2000, ttlMs: 60_000});
     const lock = await locker.acquire(newName(), {timeoutMs: 30_000});
     const calls = (): Promise<unknown> => Promise.all([lock.extend(), lock.announce('here')]);
     // Redis needs a second request for a script that it does not know yet.

@@ -2,6 +2,7 @@ import {expect} from 'chai';
 import {Locker, LockLostError, QuorumError, type RedisClient} from 'holdfast';
 
 import {rejectionOf} from '../support/rejection.js';
+import {TestLocker} from '../support/test-locker.js';
 import {until} from '../support/until.js';
 import {lockersOn} from '../support/lockers.js';
 import {newName} from '../support/names.js';
@@ -118,8 +119,8 @@ for (const layout of layouts) {
 describe('a lock that is handed on', () => {
   it('can be adopted while one of three nodes is down', async () => {
     await using nodes = await Nodes.start(3);
-    await using one = new Locker(nodes.connect());
-    await using other = new Locker(nodes.connect());
+    await using one = new TestLocker(nodes.connect());
+    await using other = new TestLocker(nodes.connect());
     const held = await one.acquire('job');
     await until(async () => (await nodes.get(keyOf('job'))).every((token) => token !== null));
     const detached = await held.detach();
@@ -134,7 +135,7 @@ describe('a lock that is handed on', () => {
   for (const end of ['release', 'detach'] as const) {
     it(`leaves no earlier token after ${end} on a node that has missed the adoption`, async () => {
       await using nodes = await Nodes.start(3);
-      await using one = new Locker(nodes.connect());
+      await using one = new TestLocker(nodes.connect());
       const held = await one.acquire('job');
       await until(async () => (await nodes.get(keyOf('job'))).every((token) => token !== null));
       const detached = await held.detach(600_000);
@@ -145,7 +146,7 @@ describe('a lock that is handed on', () => {
             ? Promise.reject(new Error('connect ECONNREFUSED'))
             : nodes.redis(0).call(command, args),
       };
-      await using other = new Locker([cutOff, nodes.redis(1), nodes.redis(2)]);
+      await using other = new TestLocker([cutOff, nodes.redis(1), nodes.redis(2)]);
 
       const lock = await other.adopt(detached);
       await lock[end]();
@@ -167,7 +168,7 @@ describe('a lock that is handed on', () => {
       isConnected = false;
       throw new Error('Socket closed unexpectedly');
     };
-    await using locker = new Locker({send});
+    await using locker = new TestLocker({send});
 
     const lock = await locker.adopt(detached);
 
@@ -178,7 +179,7 @@ describe('a lock that is handed on', () => {
   for (const direction of ['toServer', 'toClient'] as const) {
     it(`can still be adopted after an attempt that was held up: ${direction}`, async () => {
       await using nodes = await Nodes.start(1);
-      await using one = new Locker(nodes.connect());
+      await using one = new TestLocker(nodes.connect());
       const detached = await (await one.acquire('job')).detach(60_000);
       const remote = at(nodes.connectThroughProxies(), 0);
       let isHeldUp = false;
@@ -189,7 +190,7 @@ describe('a lock that is handed on', () => {
           return remote.call(command, ...args);
         },
       };
-      await using other = new Locker(client, {nodeTimeoutMs: 100});
+      await using other = new TestLocker(client, {nodeTimeoutMs: 100});
 
       const error = await rejectionOf(other.adopt(detached));
       nodes.heal();
@@ -202,7 +203,7 @@ describe('a lock that is handed on', () => {
 
   it('is an exclusive one', async () => {
     const topology = await oneNode.get();
-    await using locker = new Locker(topology.connect());
+    await using locker = new TestLocker(topology.connect());
     const lock = await locker.acquire(newName(), {mode: 'shared'});
 
     expect(await rejectionOf(lock.detach())).to.be.an.instanceOf(TypeError);
@@ -210,7 +211,7 @@ describe('a lock that is handed on', () => {
   });
 
   it('is refused when it is no such value, before anything is sent', async () => {
-    await using locker = new Locker({send: () => Promise.reject(new Error('nothing is sent'))});
+    await using locker = new TestLocker({send: () => Promise.reject(new Error('nothing is sent'))});
 
     for (const value of [undefined, 'x', {resources: ['x']}, {resources: [], token: 'x'}]) {
       const error = await rejectionOf(locker.adopt(value as never));

@@ -1,11 +1,11 @@
 import {expect} from 'chai';
-import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {rejectionOf} from '../support/rejection.js';
 import {newName} from '../support/names.js';
+import {TestLocker} from '../support/test-locker.js';
 
 describe('a lock in shared mode', () => {
   let server: RedisServer;
@@ -22,7 +22,7 @@ describe('a lock in shared mode', () => {
   });
 
   it('refuses guard and announce, and remains held', async () => {
-    await using locker = new Locker(redis);
+    await using locker = new TestLocker(redis);
     const lock = await locker.acquire(newName(), {mode: 'shared'});
 
     expect(() => lock.guard).to.throw(TypeError, 'exclusive');

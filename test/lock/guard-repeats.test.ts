@@ -13,6 +13,7 @@ import {Redis} from 'ioredis';
 import {newName} from '../support/names.js';
 import {at, keyOf, Nodes} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
+import {TestLocker} from '../support/test-locker.js';
 import {until} from '../support/until.js';
 
 const PAY = [['INCRBY', 'paid', 100]] as const;
@@ -125,7 +126,7 @@ describe('a guarded call that ioredis sends again by itself', () => {
   /** Pays under a lock, and breaks the connection between the payment and its reply. */
   async function payWithLostReply({before, meanwhile, pay = payByCommands}: Steps): Promise<Paid> {
     const [name, key] = [newName(), newName()];
-    await using locker = new Locker(nodes.connectThroughProxies(), {ttlMs: 300_000});
+    await using locker = new TestLocker(nodes.connectThroughProxies(), {ttlMs: 300_000});
     const {guard} = await locker.acquire(name);
     // Afterwards Redis knows the script, and the probe for a proxy is over.
     await pay(guard, key).catch(() => {});
@@ -201,7 +202,7 @@ describe('a guarded call that ioredis sends again by itself', () => {
     const refused = new Promise((resolve) => client.on('error', resolve));
     let aheadMs = 0;
     const clocks = {monotonic: () => performance.now() + aheadMs, wall: () => Date.now() + aheadMs};
-    await using locker = new Locker(client, {ttlMs: 300_000, clocks});
+    await using locker = new TestLocker(client, {ttlMs: 300_000, clocks});
     const {guard} = await locker.acquire(newName());
     const key = newName();
     await payByCommands(guard, key);
@@ -225,7 +226,7 @@ describe('a guarded call that ioredis sends again by itself', () => {
   it('knows that nothing ran if it was sent only after the client had reconnected', async () => {
     const name = newName();
     const client = at(nodes.connectThroughProxies(), 0);
-    await using locker = new Locker(client, {ttlMs: 300_000});
+    await using locker = new TestLocker(client, {ttlMs: 300_000});
     const {guard} = await locker.acquire(name);
     await payByCommands(guard, newName());
     await direct.del(keyOf(name));
@@ -247,7 +248,7 @@ describe('a guarded call that ioredis sends again by itself', () => {
   });
 
   it('gets no more room on a Redis that is full than a command of the application', async () => {
-    await using locker = new Locker(nodes.connect());
+    await using locker = new TestLocker(nodes.connect());
     const {guard} = await locker.acquire(newName());
     await guard.run([['GET', 'a']]);
     await direct.config('SET', 'maxmemory', 1);

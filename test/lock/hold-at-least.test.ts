@@ -80,7 +80,7 @@ describe('a lock with holdAtLeastMs', () => {
       ),
     );
     const {signal} = await closing.acquire(names[2], options);
-    await closing.close();
+    await closing.close({waitMs: 0});
 
     expect(failed).to.equal(mistake);
     for (const error of [lost, signal.reason]) expect(error).to.be.an.instanceOf(LockLostError);

@@ -1,6 +1,6 @@
 import {expect} from 'chai';
-import {Locker} from 'holdfast';
 import {MemoryRedis} from 'holdfast/testing';
+import {TestLocker} from '../support/test-locker.js';
 
 describe('`remainingMs` of a lock', () => {
   let now: number;
@@ -11,7 +11,7 @@ describe('`remainingMs` of a lock', () => {
   });
 
   it('is accepted as a timeout, although the clock has fractions of a millisecond', async () => {
-    await using locker = new Locker(new MemoryRedis(), {clocks});
+    await using locker = new TestLocker(new MemoryRedis(), {clocks});
     const lock = await locker.acquire('a', {keepAlive: false});
     now += 0.25;
 
@@ -19,7 +19,7 @@ describe('`remainingMs` of a lock', () => {
   });
 
   it('is 0 only when the lock is not held any more', async () => {
-    await using locker = new Locker(new MemoryRedis(), {clocks});
+    await using locker = new TestLocker(new MemoryRedis(), {clocks});
     const lock = await locker.acquire('a', {keepAlive: false});
 
     now += lock.remainingMs - 0.25;

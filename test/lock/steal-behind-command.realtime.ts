@@ -6,6 +6,7 @@ import {concurrentTests} from '../support/concurrent-tests.js';
 import {newName} from '../support/names.js';
 import {at, keyOf, Nodes} from '../support/nodes.js';
 import {rejectionOf} from '../support/rejection.js';
+import {TestLocker} from '../support/test-locker.js';
 import {oneNode} from '../support/topologies.js';
 
 /** Sends `BLPOP` just before the theft with the label "thief". 0 seconds block for ever. */
@@ -56,7 +57,7 @@ describe('steal, on a client that waits in a blocking command', () => {
 
   together('does not rob the next holder when that command ends', async () => {
     await using scene = await setUp();
-    await using other = new Locker((await oneNode.get()).connect());
+    await using other = new TestLocker((await oneNode.get()).connect());
     scene.blockClient();
 
     await (await scene.locker.steal(scene.name)).release();
@@ -91,7 +92,7 @@ describe('steal, beside a dead node', () => {
   it('is not robbed by its first theft, which is stuck on one other node', async () => {
     await using nodes = await Nodes.start(3);
     const clients = nodes.connect();
-    await using locker = new Locker(clients, {ttlMs: 20_000});
+    await using locker = new TestLocker(clients, {ttlMs: 20_000});
     await (await locker.steal('warm-up')).release();
     await nodes.server(0).kill();
     blockAtTheft(at(clients, 1), 'jobs', 3);

@@ -1,5 +1,6 @@
 import {expect} from 'chai';
-import type {OnceOptions} from 'holdfast';
+import {Locker, type OnceOptions} from 'holdfast';
+import {MemoryRedis, VirtualClock} from 'holdfast/testing';
 
 import {MemoryNodes, type Process} from '../support/memory-nodes.js';
 import {DisposableStorage} from '../support/disposable-storage.js';
@@ -22,6 +23,44 @@ describe('the callers of `once` in one process', () => {
     one.machine.run(() => one.locker.once('a', work, options));
 
   const after = (ms: number, result: string) => () => one.machine.sleep(ms).then(() => result);
+
+  it('go on with their copies of the result before all of them have parsed theirs', async () => {
+    let copies = 0;
+    let mostCopies = 0;
+    const parse = (text: string): string => {
+      mostCopies = Math.max(mostCopies, (copies += 1));
+      return text;
+    };
+    const callAndDrop = async (): Promise<void> => {
+      await call(after(100, 'x'), {parse});
+      copies -= 1;
+    };
+
+    await nodes.clock.until(Promise.all(Array.from({length: 100}, callAndDrop)));
+
+    expect(mostCopies).to.be.within(1, 20);
+  });
+
+  it('let other work of the process run while they parse a large result', async () => {
+    using clock = new VirtualClock().install();
+    let blockedMs = 0;
+    const clocks = {monotonic: () => clock.monotonic() + blockedMs, wall: () => Date.now()};
+    const locker = new Locker(new MemoryRedis({clock}), {clocks});
+    let copies = 0;
+    let copiesBeforeOtherWork = 0;
+    const parse = (text: string): string => {
+      blockedMs += 5;
+      if ((copies += 1) === 2) setImmediate(() => (copiesBeforeOtherWork = copies));
+      return text;
+    };
+    const work = (): Promise<string> => clock.sleep(100).then(() => 'x');
+
+    await clock.until(
+      Promise.all(Array.from({length: 100}, () => locker.once('a', work, {parse}))),
+    );
+
+    expect(copiesBeforeOtherWork).to.be.within(2, 30);
+  });
 
   it('go on when work hangs for longer than maxHoldMs: those who wait, and those who come later', async () => {
     // The other callers would time out if they had to wait for this TTL.

@@ -48,7 +48,7 @@ for (const layout of [oneNode, cluster]) {
 
       run.work.resolve({token: 'a', at: new Date(0)});
 
-      const expected = {token: 'a', at: '1970-01-01T00:00:00.000Z'};
+      const expected = {token: 'a', at: new Date(0)};
       for (const call of [run.result, ...calls]) expect(await call).to.deep.equal(expected);
     });
 

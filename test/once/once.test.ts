@@ -75,7 +75,7 @@ describe('once, with time limits,', () => {
 
     for (const error of errors) {
       expect(error).to.be.an.instanceOf(LockTimeoutError).with.property('timeoutMs', 100);
-      expect(String(error)).to.include(`process ${process.pid}`);
+      expect(error).to.have.property('holder').that.includes(`process ${process.pid}`);
     }
     expect(events.map(({error}) => error)).to.have.members(errors);
     for (const event of events) {

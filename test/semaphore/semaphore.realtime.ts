@@ -1,6 +1,6 @@
 import {expect} from 'chai';
-import {Locker} from 'holdfast';
 
+import {TestLocker} from '../support/test-locker.js';
 import {until} from '../support/until.js';
 import {newName} from '../support/names.js';
 import {oneNode} from '../support/topologies.js';
@@ -8,8 +8,8 @@ import {oneNode} from '../support/topologies.js';
 describe('a semaphore', () => {
   it('keeps free permits for a caller that waits for several, also from its own process', async () => {
     const topology = await oneNode.get();
-    await using locker = new Locker(topology.connect());
-    await using other = new Locker(topology.connect());
+    await using locker = new TestLocker(topology.connect());
+    await using other = new TestLocker(topology.connect());
     const name = newName();
     const semaphore = locker.semaphore(name, {permits: 3});
     const small = [await semaphore.acquire(), await semaphore.acquire()];

@@ -19,7 +19,7 @@ export function lockersOn(layout: Layout): Lockers {
     lockers.one = new Locker(lockers.topology.connect());
     lockers.other = new Locker(lockers.topology.connect());
   });
-  after(() => Promise.all([lockers.one.close(), lockers.other.close()]));
+  after(() => Promise.all([lockers.one.close({waitMs: 0}), lockers.other.close({waitMs: 0})]));
   return lockers;
 }
 
@@ -32,7 +32,7 @@ export function lockerWithNodes(): {readonly nodes: Nodes; readonly locker: Lock
     await own.locker.using(newName('warm-up'), () => {});
   });
   after(async () => {
-    await own.locker.close();
+    await own.locker.close({waitMs: 0});
     await own.nodes.stop();
   });
   return own;

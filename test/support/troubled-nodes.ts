@@ -30,6 +30,6 @@ export function troubledNodes(
   afterEach(async () => {
     nodes.heal();
     await Promise.all(nodes.servers.map((server) => server.resume()));
-    await locker.close();
+    await locker.close({waitMs: 0});
   });
 }

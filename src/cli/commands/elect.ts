@@ -36,7 +36,7 @@ ${RUNNING_HELP}`,
     const leading = {...context, env: {...context.env, HOLDFAST_LEADER_ID: id}};
     const report = createReporter(context, values.quiet);
     const name = quoted(resource);
-    checkShell(command, values, report);
+    checkShell(command, values);
     return context.signals.interruptible((ended) => {
       const request = {ttlMs, label: id, signal: ended};
       const campaign = async (locker: Locker): Promise<number> => {

@@ -33,7 +33,7 @@ export function nodesOf(
   {redis = [], cluster, insecure}: ConnectionValues,
   env: Environment,
 ): readonly RedisUrl[] {
-  const urls = parseLists(redis.length > 0 ? redis : [urlsInEnvironment(env) ?? DEFAULT_URL]);
+  const urls = parseLists(redis.length > 0 ? redis : [urlsInEnvironment(env) ?? defaultUrl(env)]);
 
   const addresses = urls.map(({address}) => address);
   const repeated = addresses.find((address, index) => addresses.indexOf(address) < index);
@@ -53,18 +53,11 @@ function acceptingAnyCertificate(node: RedisUrl): RedisUrl {
 export const urlsInEnvironment = (env: Environment): string | undefined =>
   VARIABLES.map((name) => env[name] ?? '').find((value) => unwrapped(value) !== '');
 
-/**
- * Returns a warning for each variable that is set but blank, if `nodesOf` then uses the default
- * URL. The user has probably meant another Redis.
- */
-export function warningsOfDefaultUrl(
-  {redis = []}: ConnectionValues,
-  env: Environment,
-): readonly string[] {
-  if (redis.length > 0 || urlsInEnvironment(env) !== undefined) return [];
-  return VARIABLES.filter((name) => env[name] !== undefined).map(
-    (name) => `${name.trim()} is set but blank, so the default ${DEFAULT_URL} is used`,
-  );
+/** @throws {CliError} if a variable is set but blank. The user has then meant another Redis. */
+function defaultUrl(env: Environment): string {
+  const blank = VARIABLES.find((name) => env[name] !== undefined);
+  if (blank === undefined) return DEFAULT_URL;
+  throw usageError(`Expected a URL in ${blank.trim()}, which is set but blank`);
 }
 
 const parseLists = (lists: readonly string[]): readonly RedisUrl[] =>

@@ -1,9 +1,10 @@
 import {expect} from 'chai';
-import {Locker, type LockerOptions} from 'holdfast';
+import {type LockerOptions} from 'holdfast';
 
 import {listenersOf} from '../../support/listeners.js';
 import {PendingTimers} from '../../support/pending-timers.js';
 import {rejectionOf} from '../../support/rejection.js';
+import {TestLocker} from '../../support/test-locker.js';
 import {until} from '../../support/until.js';
 import {usedBytes} from '../../support/used-bytes.js';
 import {newName} from '../../support/names.js';
@@ -30,8 +31,8 @@ export function itEndsWithSharedSignal({title, locks, callers, mostBytes}: Crowd
     const warnings: Error[] = [];
     const note = (warning: Error): number => warnings.push(warning);
     process.on('warning', note);
-    await using holder = new Locker(topology.connect(), patient);
-    await using locker = new Locker(topology.connect(), patient);
+    await using holder = new TestLocker(topology.connect(), patient);
+    await using locker = new TestLocker(topology.connect(), patient);
     const base = newName();
     const names = Array.from({length: locks}, (_, index) => `${base}:${index}`);
     await Promise.all(names.map((name) => holder.acquire(name)));

@@ -31,6 +31,6 @@ export class Lockers {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#all.splice(0).map((locker) => locker.close()));
+    await Promise.all(this.#all.splice(0).map((locker) => locker.close({waitMs: 0})));
   }
 }

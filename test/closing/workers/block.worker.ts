@@ -15,7 +15,7 @@ const locker = new Locker(redis);
 async function shutDown(): Promise<void> {
   // Stands for a server that is closed first.
   await nextTurn();
-  await locker.close();
+  await locker.close({waitMs: 1});
   redis.disconnect();
 }
 

@@ -17,6 +17,7 @@ import {concurrentTests} from '../../support/concurrent-tests.js';
 import {freshCopy} from '../../support/fresh-copy.js';
 import {newName} from '../../support/names.js';
 import {at, type ClientOptions} from '../../support/nodes.js';
+import {TestLocker} from '../../support/test-locker.js';
 import {cluster, oneNode} from '../../support/topologies.js';
 import {freePort} from '../../support/servers/free-port.js';
 import {rejectionOf} from '../../support/rejection.js';
@@ -151,7 +152,7 @@ describe('a client that is connected', () => {
     await using lonely = await startRedis();
     const client = new Redis(lonely.url, {maxRetriesPerRequest: null});
     client.on('error', () => {});
-    await using locker = new Locker(client);
+    await using locker = new TestLocker(client);
     await locker.using(newName(), () => {});
     await lonely.kill();
 
@@ -265,7 +266,7 @@ describe('an object that creates its client when it is first used', () => {
         return typeof value === 'function' ? value.bind(client) : value;
       },
     });
-    await using locker = new Locker(lazy);
+    await using locker = new TestLocker(lazy);
 
     expect(await locker.using(newName(), () => 'done')).to.equal('done');
 
@@ -294,7 +295,7 @@ describe('a mock of a client', () => {
     ];
     const messages = await Promise.all(
       mocks.map(async (mock) => {
-        await using locker = new Locker(mock);
+        await using locker = new TestLocker(mock);
         return String(await rejectionOf(locker.acquire(newName(), {timeoutMs: 100})));
       }),
     );
@@ -347,8 +348,8 @@ describe('a client with an open transaction', () => {
   it('acquires a lock when that is executed, and leaves none behind', async () => {
     await using server = await startRedis();
     const [client, direct] = [new Redis(server.url), new Redis(server.url)];
-    await using locker = new Locker(client);
-    await using other = new Locker(direct);
+    await using locker = new TestLocker(client);
+    await using other = new TestLocker(direct);
     const name = newName();
     // The server knows the scripts.
     await locker.using(name, () => {});
@@ -403,7 +404,7 @@ describe('a client that can never run a script', () => {
   for (const [name, connect] of Object.entries(subscribed)) {
     it(`fails at once when it has subscribed, with ${name}`, async () => {
       const {client, close} = await connect();
-      await using locker = new Locker(client);
+      await using locker = new TestLocker(client);
 
       const error = await rejectionOf(locker.acquire(newName(), {timeoutMs: Infinity}));
       close();
@@ -415,7 +416,7 @@ describe('a client that can never run a script', () => {
   it('fails at once when the server is one of a Cluster and does not have the lock', async () => {
     const {place} = await cluster.get();
     const client = new Redis(at(place.urls, 0));
-    await using locker = new Locker(client);
+    await using locker = new TestLocker(client);
 
     const errors = await Promise.all(
       Array.from({length: 20}, async () => {
@@ -431,7 +432,7 @@ describe('a client that can never run a script', () => {
   it('fails to list the locks when the server is one of a Cluster, instead of listing a part', async () => {
     const {place} = await cluster.get();
     const client = new Redis(at(place.urls, 0));
-    await using locker = new Locker(client);
+    await using locker = new TestLocker(client);
 
     const listing = locker.list({prefix: newName()})[Symbol.asyncIterator]().next();
     const error = await listing.catch(String);
@@ -443,7 +444,7 @@ describe('a client that can never run a script', () => {
   it('lists the locks of a hash tag on its own server of a Cluster, but still refuses other lists', async () => {
     const {place} = await cluster.get();
     const client = new Redis(at(place.urls, 0));
-    await using locker = new Locker(client);
+    await using locker = new TestLocker(client);
     const isHere = (tag: string): Promise<boolean> =>
       client.exists(tag).then(
         () => true,
@@ -470,7 +471,7 @@ describe('a client that can never run a script', () => {
   it('fails at once when the server does not have a command', async () => {
     await using limited = await startRedis({args: ['--rename-command', 'TIME', '']});
     const client = new Redis(limited.url);
-    await using locker = new Locker(client);
+    await using locker = new TestLocker(client);
 
     const error = await rejectionOf(locker.acquire(newName(), {timeoutMs: Infinity}));
     client.disconnect();
@@ -480,7 +481,7 @@ describe('a client that can never run a script', () => {
 
   it('fails at once when the application has closed it, with ioredis', async () => {
     const client = new Redis(server.url);
-    await using locker = new Locker(client);
+    await using locker = new TestLocker(client);
     await locker.using(newName(), () => {});
     await client.quit();
 
@@ -495,7 +496,7 @@ describe('a Cluster client', () => {
     it(`of ${name} sends each request to the server that has the lock`, async () => {
       const {place, direct} = await cluster.get();
       const client = new Client(place.urls.map((url) => url)) as Cluster;
-      await using locker = new Locker(client);
+      await using locker = new TestLocker(client);
       // The client learns at first which server has which slot.
       await client.get('x');
       await until(() => client.nodes('master').length === direct.length);
@@ -512,7 +513,7 @@ describe('a Cluster client', () => {
   it('acquires locks of several servers in one turn, also with auto-pipelining', async () => {
     const {place} = await cluster.get();
     const client = new iovalkey.Cluster([...place.urls], {enableAutoPipelining: true});
-    await using locker = new Locker(client);
+    await using locker = new TestLocker(client);
     await locker.using(newName(), () => {});
 
     const locks = await Promise.all(Array.from({length: 20}, () => locker.tryAcquire(newName())));
@@ -524,7 +525,7 @@ describe('a Cluster client', () => {
   it('of redis finds the server of a name that ends in half an emoji', async () => {
     const {place} = await cluster.get();
     const client = await createCluster({rootNodes: place.urls.map((url) => ({url}))}).connect();
-    await using locker = new Locker(client);
+    await using locker = new TestLocker(client);
     const names = Array.from({length: 10}, () => `${newName()}\uD83C`);
 
     const results = await Promise.all(names.map((name) => locker.using(name, () => 'done')));

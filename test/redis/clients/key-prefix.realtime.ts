@@ -13,6 +13,7 @@ import {at} from '../../support/nodes.js';
 import {startProxy} from '../../support/servers/proxy.js';
 import {startRedis} from '../../support/servers/start-redis.js';
 import {startReplicated, type ReplicatedServer} from '../../support/servers/start-replicated.js';
+import {TestLocker} from '../../support/test-locker.js';
 import {until} from '../../support/until.js';
 import {nextWarning} from '../../support/warning.js';
 import type {Opened} from '../../support/clients/clients.js';
@@ -57,8 +58,8 @@ describe('a Cluster client with a `keyPrefix`', () => {
   for (const [title, open] of clusterClients) {
     it(`shares its locks with a locker that has both prefixes, with ${title}`, async () => {
       const {client, close} = await open(address, 'shop:');
-      await using locker = new Locker(client);
-      await using other = new Locker(plain, {keyPrefix: 'shop:lock:'});
+      await using locker = new TestLocker(client);
+      await using other = new TestLocker(plain, {keyPrefix: 'shop:lock:'});
       const name = newName();
 
       const lock = await locker.acquire(name);
@@ -78,7 +79,7 @@ describe('a Cluster client with a `keyPrefix`', () => {
 
     it(`puts the prefix before the keys of \`guard\`, with ${title}`, async () => {
       const {client, close} = await open(address, 'shop:');
-      await using locker = new Locker(client);
+      await using locker = new TestLocker(client);
       const tag = `{${newName()}}`;
 
       await locker.using(tag, ({guard}) => guard.run([['SET', `${tag}:stock`, 5]]));
@@ -90,7 +91,7 @@ describe('a Cluster client with a `keyPrefix`', () => {
 
     it(`locks several names if the prefix has a hash tag, with ${title}`, async () => {
       const {client, close} = await open(address, '{shop}:');
-      await using locker = new Locker(client);
+      await using locker = new TestLocker(client);
       const names = [newName(), newName()];
 
       const count = await locker.using(names, () =>
@@ -104,7 +105,7 @@ describe('a Cluster client with a `keyPrefix`', () => {
 
     it(`adds the prefix once on the connections for \`replicas\`, with ${title}`, async () => {
       const {client, close} = await open(address, 'shop:');
-      await using locker = new Locker(client, {replicas: 1});
+      await using locker = new TestLocker(client, {replicas: 1});
       const name = newName();
 
       const count = await locker.using(name, () => plain.exists(`shop:lock:${name}`));
@@ -131,7 +132,7 @@ describe('a Cluster client with a `keyPrefix`', () => {
     // The servers announce proxies that run in this process, and so would be blocked too.
     const natMap = {...group.place.natMap};
     const client = new Cluster([address], {natMap, redisOptions: {keyPrefix: 'shop:'}});
-    await using locker = new Locker(client, {keepAlive: 'worker', ttlMs: 3000});
+    await using locker = new TestLocker(client, {keepAlive: 'worker', ttlMs: 3000});
 
     const isHeld = await locker.using(newName(), blockUntilRenewed);
     await locker.close();
@@ -179,7 +180,7 @@ describe('the `keyPrefix` of an ioredis client of one server', () => {
       await using proxy = await startProxy(servers.master);
       const client = new Client(proxy.url, {keyPrefix: 'shop:'}).on('error', () => {});
       using _ = closing(() => client.disconnect());
-      await using locker = new Locker(client);
+      await using locker = new TestLocker(client);
       const name = newName();
       await locker.using(newName(), () => {});
 
@@ -192,7 +193,7 @@ describe('the `keyPrefix` of an ioredis client of one server', () => {
     together(`applies on the connection for \`replicas\`, with ${title}`, async () => {
       const client = new Client(servers.master.url, {keyPrefix: 'shop:'});
       using _ = closing(() => client.disconnect());
-      await using locker = new Locker(client, {replicas: 1});
+      await using locker = new TestLocker(client, {replicas: 1});
       const name = newName();
 
       const keys = await keysOfSection(locker, name);
@@ -212,7 +213,7 @@ describe('the `keyPrefix` of a client of the package redis', () => {
       await using server = await startRedis();
       const client = await createClient({url: server.url, keyPrefix: 'shop:'}).connect();
       const direct = new Redis(server.url);
-      await using locker = new Locker(without(client, '_keyPrefix'));
+      await using locker = new TestLocker(without(client, '_keyPrefix'));
       const name = newName();
 
       const count = await locker.using(name, () => direct.exists(`shop:lock:${name}`));

@@ -1,8 +1,10 @@
 import {Redis as Upstash} from '@upstash/redis';
 import {expect} from 'chai';
 import {Locker, QuorumError} from 'holdfast';
+import {tryIncrement} from 'holdfast/utilities';
 
 import {newName} from '../../support/names.js';
+import {rejectionOf} from '../../support/rejection.js';
 import {startProxy, type Proxy} from '../../support/servers/proxy.js';
 import {until} from '../../support/until.js';
 import {libraries, type Library, type Opened} from '../../support/clients/clients.js';
@@ -47,6 +49,28 @@ for (const {topology, start} of places) {
         expect(lost).to.deep.equal([]);
         await locker.close();
         await close();
+      });
+
+      it(`a utility throws, and does not count twice, with ${library.name}`, async () => {
+        const {client, close, proxies} = await openThroughProxies(library, servers);
+        const key = newName();
+        const sold = async (): Promise<number> =>
+          (await tryIncrement(direct.client, key, 0, 20)).value;
+        // The server has to know the script.
+        await tryIncrement(client, key, 0, 20);
+
+        const selling = loseReplies(
+          proxies,
+          () => tryIncrement(client, key, 3, 20),
+          async () => (await sold()) > 0,
+        );
+        const error = await rejectionOf(selling);
+        // A second copy would go before the next call that works.
+        await until(() => tryIncrement(client, key, 0, 20).then(Boolean, () => false));
+        await close();
+
+        expect(error).to.be.an.instanceOf(Error);
+        expect(await sold()).to.equal(3);
       });
     }
 

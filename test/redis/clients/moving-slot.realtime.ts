@@ -6,6 +6,7 @@ import {EventEmitter, once} from 'node:events';
 
 import {newName} from '../../support/names.js';
 import {at, keyOf} from '../../support/nodes.js';
+import {TestLocker} from '../../support/test-locker.js';
 import {oneNode} from '../../support/topologies.js';
 import {startCluster, type RedisCluster} from '../../support/servers/start-cluster.js';
 import {rejectionOf} from '../../support/rejection.js';
@@ -33,7 +34,7 @@ describe('locks whose slot a Cluster is moving to another server', () => {
       const {nodes} = cluster;
       const place = {topology: 'Cluster', masters: nodes, stop: async () => {}} as const;
       const {client, close} = await library.open({...place, addresses: atLeastOne(nodes)});
-      await using locker = new Locker(client);
+      await using locker = new TestLocker(client);
       const tag = `{${newName()}}`;
       const [held, moved, kept] = [
         await locker.acquire(`${tag}:held`),
@@ -52,7 +53,7 @@ describe('locks whose slot a Cluster is moving to another server', () => {
       await next.release();
       const counting = kept.guard.run([['INCR', `${tag}:sold`]]);
       await move.end();
-      await using other = new Locker(client);
+      await using other = new TestLocker(client);
       const last = await other.acquire(`${tag}:free`);
 
       expect(await counting).to.deep.equal([1]);
@@ -183,7 +184,7 @@ describe('a Cluster client that sends a script again after a restart, behind lat
         return reply;
       },
     };
-    await using locker = new Locker(client, {ttlMs: 2000});
+    await using locker = new TestLocker(client, {ttlMs: 2000});
 
     await locker.using(newName(), () => {});
 

@@ -1,5 +1,4 @@
 import {expect} from 'chai';
-import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 import {createSentinel} from 'redis';
 
@@ -8,6 +7,7 @@ import {inMs} from '../../support/in-ms.js';
 import {at} from '../../support/nodes.js';
 import {startProxy} from '../../support/servers/proxy.js';
 import {startSentinel} from '../../support/servers/start-sentinel.js';
+import {TestLocker} from '../../support/test-locker.js';
 import {until} from '../../support/until.js';
 import {closing} from '../../support/clients/closing.js';
 
@@ -21,7 +21,7 @@ describe('the first request with a Sentinel client of the package redis', () => 
     using _ = closing(() => client.destroy());
     proxy.hold();
 
-    await using locker = new Locker(client);
+    await using locker = new TestLocker(client);
     const lock = await locker.acquire('a');
     const tookMs = await inMs(async () => {
       for (let count = 0; count < 20; count += 1) await lock.extend();
@@ -47,7 +47,7 @@ describe('the first request with a Sentinel client of the package redis', () => 
       sentinelRootNodes: group.sentinels.map(({host, port}) => ({host, port})),
       nodeClientOptions: {credentialsProvider: {type: 'async-credentials-provider', credentials}},
     }).on('error', () => {});
-    await using locker = new Locker(client);
+    await using locker = new TestLocker(client);
     await client.connect();
     using _ = closing(() => {
       woken.resolve();

@@ -134,7 +134,7 @@ class RealWorld implements World {
 
   async close(): Promise<number> {
     clearInterval(this.#watch);
-    await Promise.all(this.participants.map(({locker}) => locker.close()));
+    await Promise.all(this.participants.map(({locker}) => locker.close({waitMs: 0})));
     await this.participants[0]?.observer.close();
     await Promise.all([...this.#sleeping, ...this.#opened.map((opened) => opened.close())]);
     // The clients need a moment.

@@ -22,7 +22,7 @@ describe('a lock on three nodes', () => {
   });
 
   afterEach(async () => {
-    await clock.until(Promise.all([holder.close(), other.close()]));
+    await clock.until(Promise.all([holder.close({waitMs: 0}), other.close({waitMs: 0})]));
     clock[Symbol.dispose]();
   });
 

@@ -20,7 +20,7 @@ describe('a Redis that has reached `maxmemory`', () => {
   });
 
   afterEach(async () => {
-    await locker.close();
+    await locker.close({waitMs: 0});
     await nodes.stop();
   });
 

@@ -4,6 +4,7 @@ import type {Redis} from 'ioredis';
 
 import {Deferred} from '../../support/deferred.js';
 import {rejectionOf} from '../../support/rejection.js';
+import {TestLocker} from '../../support/test-locker.js';
 import {until} from '../../support/until.js';
 import {inMs} from '../../support/in-ms.js';
 import {KEY, MemoryNodes} from '../../support/memory-nodes.js';
@@ -88,8 +89,8 @@ describe('a locker', () => {
 
   it('puts its key prefix before the name', async () => {
     const name = newName();
-    await using bare = new Locker(nodes.connect(), {keyPrefix: ''});
-    await using own = new Locker(nodes.connect(), {keyPrefix: 'app:'});
+    await using bare = new TestLocker(nodes.connect(), {keyPrefix: ''});
+    await using own = new TestLocker(nodes.connect(), {keyPrefix: 'app:'});
 
     const locks = [await bare.acquire(name), await own.acquire(name), await locker.acquire(name)];
 
@@ -139,7 +140,7 @@ describe('a locker', () => {
     );
     const user = {username: 'mute', password: 'mute'};
     const name = newName();
-    await using mutes = new Locker(nodes.connect(user));
+    await using mutes = new TestLocker(nodes.connect(user));
     const lock = await mutes.acquire(name);
     const waiting = locker.acquire(name);
     await lock.extend();
@@ -153,7 +154,7 @@ describe('a locker', () => {
       redis.acl('SETUSER', 'guest', 'on', '>guest', '~lock:none*', '+@all', '-@dangerous', '+info'),
     );
     const user = {username: 'guest', password: 'guest', maxRetriesPerRequest: 0};
-    await using guests = new Locker(nodes.connect(user), {ttlMs: 2000});
+    await using guests = new TestLocker(nodes.connect(user), {ttlMs: 2000});
 
     const error = await rejectionOf(guests.acquire(newName(), {timeoutMs: 60_000}));
 
@@ -183,7 +184,7 @@ describe('a locker', () => {
     const late: RedisClient = {
       send: (command, args) => granted.promise.then(() => nodes.redis(0).call(command, args)),
     };
-    await using own = new Locker([nodes.redis(0), nodes.redis(1), late], {
+    await using own = new TestLocker([nodes.redis(0), nodes.redis(1), late], {
       ttlMs: 60_000,
       nodeTimeoutMs: 8000,
     });

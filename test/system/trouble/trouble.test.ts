@@ -74,7 +74,7 @@ function cellOf(
 describe('calls in trouble', () => {
   it('has a row for each public call that talks to Redis', async () => {
     await using locker = new Locker(new MemoryRedis());
-    const lock = await locker.acquire('a');
+    await using lock = await locker.acquire('a');
     const rate = locker.rateLimit('b', {limit: 1, windowMs: 1000});
     const election = new LeaderElection(locker, 'c');
     const terms = election.terms();

@@ -1,7 +1,7 @@
 // Tries real locks on one node, under random names. All their keys expire within two minutes.
 
 import {inBackground} from '../../../common/background.js';
-import {messageOf} from '../../../common/message-of.js';
+import {messageForOperator} from '../../../common/omissions.js';
 import type {Lock, Locker} from '../../../index.js';
 import type {TrialFacts} from '../facts.js';
 
@@ -53,7 +53,7 @@ export async function tryLocks(trial: Trial): Promise<Outcome> {
     await handOver(first, trial);
     await Promise.all(otherNames.map((each) => one.using(each, SHORT, (lock) => lock.extend())));
   } catch (error) {
-    return {failure: messageOf(error), isExclusive, brokenFeatures: []};
+    return {failure: messageForOperator(error), isExclusive, brokenFeatures: []};
   }
   return {isExclusive, brokenFeatures: await tryFeatures(one, name)};
 }
@@ -80,7 +80,7 @@ async function tryFeatures(locker: Locker, name: string): Promise<readonly strin
   const errors = Object.entries(FEATURES).map(([feature, use], index) =>
     use(locker, `${name}:feature:${index}`).then(
       () => [],
-      (error: unknown) => [`${feature}: ${messageOf(error)}`],
+      (error: unknown) => [`${feature}: ${messageForOperator(error)}`],
     ),
   );
   return (await Promise.all(errors)).flat();

@@ -15,8 +15,6 @@ export interface LeadArgs {
   readonly options: {readonly ttlMs: number; readonly resignGraceMs?: number};
 }
 
-const DEFAULT_GRACE_MS = 30_000;
-
 export const lead: Call<LeadArgs> = {
   create(dice, {span}) {
     const times = TIMES[span];
@@ -45,7 +43,7 @@ export const lead: Call<LeadArgs> = {
     const ending = new AbortController();
     after(context, forMs, () => {
       if (entry.lock !== undefined && !resigns) return;
-      entry.givesUpAt = model.now() + (options.resignGraceMs ?? DEFAULT_GRACE_MS);
+      entry.givesUpAt = model.now() + (options.resignGraceMs ?? Infinity);
       ending.abort();
     });
     const election = new LeaderElection(me.locker, name, {

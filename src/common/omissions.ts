@@ -1,0 +1,31 @@
+// Web frameworks send the message of an error to the visitor. So hosts, process IDs, labels and
+// addresses stand in the fields of an error, and its message omits them. This file knows what each
+// message omits, and puts that back for those who operate the application.
+
+import {findCause} from './find-cause.js';
+import {messageOf} from './message-of.js';
+
+/** A part of a message, and the same part with nothing omitted. */
+export interface Omission {
+  readonly shown: string;
+  readonly full: string;
+}
+
+const omissionsByError = new WeakMap<object, readonly Omission[]>();
+
+export function noteOmissions(error: Error, omissions: readonly Omission[]): void {
+  omissionsByError.set(error, omissions);
+}
+
+/** An error without omissions of its own may quote its cause. */
+export function omissionsOf(error: unknown): readonly Omission[] {
+  const source = findCause(error, (each) => omissionsByError.has(each));
+  return (source && omissionsByError.get(source)) ?? [];
+}
+
+/** Returns the whole message of an error, for the command line, warnings, traces and `NODE_DEBUG`. */
+export function messageForOperator(error: unknown): string {
+  let message = messageOf(error);
+  for (const {shown, full} of omissionsOf(error)) message = message.replace(shown, () => full);
+  return message;
+}

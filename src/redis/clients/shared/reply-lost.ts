@@ -1,0 +1,8 @@
+/** Returns the error of a command that a client would have sent a second time. */
+export const replyLostError = (): Error =>
+  Object.assign(
+    new Error(
+      'The connection broke before the reply arrived, so the call may or may not have run. Read your data before you repeat the call',
+    ),
+    {code: 'ERR_REPLY_LOST'},
+  );
