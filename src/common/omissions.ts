@@ -11,16 +11,17 @@ export interface Omission {
   readonly full: string;
 }
 
-const omissionsByError = new WeakMap<object, readonly Omission[]>();
+/** A global symbol, because the command line has a copy of this file of its own. */
+const OMISSIONS = Symbol.for('holdfast.omissions');
 
 export function noteOmissions(error: Error, omissions: readonly Omission[]): void {
-  omissionsByError.set(error, omissions);
+  Object.defineProperty(error, OMISSIONS, {value: omissions});
 }
 
 /** An error without omissions of its own may quote its cause. */
 export function omissionsOf(error: unknown): readonly Omission[] {
-  const source = findCause(error, (each) => omissionsByError.has(each));
-  return (source && omissionsByError.get(source)) ?? [];
+  const source = findCause(error, (each) => OMISSIONS in each);
+  return source === undefined ? [] : Reflect.get(source, OMISSIONS);
 }
 
 /** Returns the whole message of an error, for the command line, warnings, traces and `NODE_DEBUG`. */
