@@ -1,7 +1,8 @@
 // One call of `runIfDue`.
 //
-//   starting ── has the lock and the window ──▶ working ──▶ ending ── its lock is surely gone
-//       └────── skips, or fails ──────────────────────────────▲
+//   starting ── has the lock and the tick ──▶ working ──▶ ending ── its lock is surely gone
+//    ▲  ├────── skips, or fails ────────────────────────────────────▲
+//    └──┴─ once more, if its process has stood still
 //
 // The promise: a tick is not lost in silence because Redis has failed. A call that finds the lock
 // busy returns false, so the holder must be somebody who runs, or throws. But if an outage lasts
@@ -21,7 +22,8 @@ import type {Acquired, Acquirer} from '../acquire/acquirer.js';
 import {checkDone} from '../common/check.js';
 import {Deadline, onAbort} from '../common/deadline.js';
 import {outsideSections} from '../common/flow.js';
-import {QuorumError} from '../errors.js';
+import {within} from '../common/within.js';
+import {JobFailedError, LockLostError, QuorumError} from '../errors.js';
 import type {Issuer} from '../issuer.js';
 import type {Lease} from '../lease/lease.js';
 import type {Quorum} from '../lease/quorum.js';
@@ -33,7 +35,7 @@ import type {Request} from '../options/request.js';
 import type {RunningSections} from '../sections/running-sections.js';
 import type {Work} from '../sections/section.js';
 import {Leftover} from './leftover.js';
-import type {RunRecord, RunRecords} from './run-records.js';
+import type {RecordStep, RunRecord, RunRecords, TickState} from './run-records.js';
 
 export interface JobParts {
   readonly quorum: Quorum;
@@ -52,6 +54,9 @@ const AFTER_DEADLINE_MS = 50;
 /** After an outage, Redis can grant the lock to a late copy of a request, which is released at once. */
 const LATE_COPIES_MS = 200;
 
+/** If a call notices its deadline this late, the cause is its own process and not Redis. */
+const OVERDUE_MS = 1000;
+
 export class JobCall {
   /** What the caller gets. After a loss of the lock, it rejects although the work goes on. */
   readonly result: Promise<boolean>;
@@ -60,12 +65,15 @@ export class JobCall {
   readonly #parts: JobParts;
   readonly #job: Job;
   readonly #record: RunRecord;
-  readonly #startedAt: number;
+  /** When the present attempt has begun. */
+  #startedAt: number;
   /** Aborts when this call has to make way for the next tick. */
   readonly #overtaken = new AbortController();
   /** Resolves when the work and the first release have ended. Never rejects. */
   readonly #ended: Promise<void>;
   #state: 'starting' | 'working' | 'ending' = 'starting';
+  /** What Redis has last said of this call's tick. */
+  #tick: TickState = 'due';
   #leftover: Leftover | undefined;
 
   /** Begins the call. `earlierCalls` are the locker's calls for the same job, the oldest first. */
@@ -87,10 +95,10 @@ export class JobCall {
   /** Returns the calls of earlier ticks that Redis has held up, and tells them not to start. */
   #overtake(earlierCalls: Iterable<JobCall>): readonly JobCall[] {
     // Half a window is far more than a healthy Redis needs, and less than the time between ticks.
-    const thisTickFrom = this.#record.time - this.#job.windowMs / 2;
+    const thisTickFrom = this.#record.calledAt - this.#job.windowMs / 2;
     const heldUp: JobCall[] = [];
     for (const call of earlierCalls) {
-      if (call.#record.time > thisTickFrom) break;
+      if (call.#record.calledAt > thisTickFrom) break;
       if (call.#state === 'starting') call.#overtaken.abort(call.#failure());
       if (call.#state !== 'working') heldUp.push(call);
     }
@@ -107,19 +115,43 @@ export class JobCall {
     heldUp: readonly JobCall[],
     onLost: (error: unknown) => void,
   ): Promise<boolean> {
-    const {issuer} = this.#parts;
-    const lock = await issuer.tryAcquire(this.#job.request, {
-      tryAcquire: (request) => this.#tryAcquire(request, heldUp),
+    const {issuer, quorum} = this.#parts;
+    const attempt = async (): Promise<boolean> => {
+      const lock = await issuer.tryAcquire(this.#job.request, {
+        tryAcquire: (request) => this.#tryAcquire(request, heldUp),
+      });
+      return lock !== undefined && this.#runUnder(lock, work, onLost);
+    };
+    const hasRun = await attempt().catch(async (error: unknown) => {
+      if (!this.#mayTryAgainAfter(error)) throw error;
+      // The record stays the same, so a tick that this call has claimed is still its own.
+      this.#startedAt = quorum.clock.now();
+      if (await attempt()) return true;
+      // The lock is busy, but its holder may be unable to run a tick that this call has claimed.
+      if (this.#tick === 'due') throw error;
+      return false;
     });
-    const hasRun = lock !== undefined && (await this.#runUnder(lock, work, onLost));
     if (!hasRun) issuer.skipped(() => this.#job.request, 0);
     return hasRun;
   }
 
-  /** Resolves to undefined if the lock is busy. */
+  /**
+   * Whether the process may have stood still before the work, as when another job blocks the event
+   * loop. The other machines have skipped meanwhile, so the tick depends on this call.
+   */
+  #mayTryAgainAfter(error: unknown): boolean {
+    if (this.#state !== 'starting' || this.#overtaken.signal.aborted) return false;
+    const isOverdue = error instanceof QuorumError && this.#leftMs < -OVERDUE_MS;
+    return error instanceof LockLostError || isOverdue;
+  }
+
+  /** Resolves to undefined if the lock is busy, or the tick has had a successful run. */
   async #tryAcquire(request: Request, heldUp: readonly JobCall[]): Promise<Acquired | undefined> {
     const {newWork: closing} = this.#parts.closing;
     for (const call of heldUp) await this.#persist(closing, () => call.#releaseAtEnd());
+
+    // A call with nothing to run takes no lock, which could make a due call skip.
+    if ((await this.#send('look', closing)) === 'taken') return undefined;
 
     const acquired = await this.#ask(request);
     if (acquired !== undefined || heldUp.length === 0) return acquired;
@@ -151,12 +183,15 @@ export class JobCall {
     const section = this.#parts.sections.begin(lock);
     let stopWatching: (() => void) | undefined;
     try {
-      if (!(await this.#claimWindow(lock))) return false;
+      if (!(await this.#claimTick(lock))) return false;
       lock.assertHeld();
+      this.#state = 'working';
       // Work that hangs throws nothing, so the caller is told at once. The section goes on, because
       // a release would let the next run begin while this run is still stopping.
       stopWatching = onAbort(lock.signal, () => hold.isDetached || onLost(lock.signal.reason));
       checkDone('work', await section.enter(() => Promise.resolve(work(lock))));
+      section.endFlow();
+      if (hold.isUsable || hold.isDetached) await this.#recordSuccess();
     } catch (error) {
       stopWatching?.();
       hold.stopWork(LOSS.sectionFailed);
@@ -171,26 +206,39 @@ export class JobCall {
     return true;
   }
 
-  /** Resolves to whether the window belongs to this call, which then counts as working. */
-  async #claimWindow(lock: Lock): Promise<boolean> {
-    const {records, issuer} = this.#parts;
+  /** Resolves to whether the tick belongs to this call. */
+  async #claimTick(lock: Lock): Promise<boolean> {
     try {
-      const isDue = await this.#persist(lock.signal, (signal) =>
-        records.claim(this.#record, this.#leftMs + AFTER_DEADLINE_MS, signal),
-      );
+      const tick = await this.#send('begun', lock.signal);
       this.#overtaken.signal.throwIfAborted();
-      if (isDue) this.#state = 'working';
-      return isDue;
+      // This call has the lock, so the other run has ended or has lost its lock.
+      if (tick === 'unfinished') throw new JobFailedError([this.#job.name]);
+      return tick === 'due';
     } catch (error) {
       // A lost lock has had its event already.
-      if (!(error instanceof QuorumError)) throw error;
-      throw await issuer.failed(this.#job.request, this.#startedAt, error);
+      if (!(error instanceof QuorumError || error instanceof JobFailedError)) throw error;
+      throw await this.#parts.issuer.failed(this.#job.request, this.#startedAt, error);
     }
+  }
+
+  async #send(step: RecordStep, signal: AbortSignal): Promise<TickState> {
+    this.#tick = await this.#persist(signal, (ended) =>
+      this.#parts.records.send(step, this.#record, this.#leftMs + AFTER_DEADLINE_MS, ended),
+    );
+    return this.#tick;
+  }
+
+  /** Comes before the release, but does not hold it up for long. A failure does not undo the run. */
+  async #recordSuccess(): Promise<void> {
+    const {records, retries, closing} = this.#parts;
+    this.#state = 'ending';
+    const sending = records.send('done', this.#record, retries.askOnceMs, closing.newWork);
+    await within(this.#job.request.timing.marginMs, sending).catch(ignore);
   }
 
   async #release(lock: Lock): Promise<void> {
     const {lease} = holdOf(lock);
-    this.#state = 'ending';
+    if (this.#state === 'working') this.#state = 'ending';
     await outsideSections(() => lock.release());
     if (lease.hasReleaseFailed) this.#leave([lease]);
   }

@@ -1,11 +1,12 @@
 // The entrance to this folder, which is `locker.runIfDue`. Every machine makes a call at each tick
 // of a job's schedule, and one of these calls runs the work:
 //
-//   try the lock ──▶ claim the window ──▶ work ──▶ true
-//       └─ busy ─▶ false    └─ taken ─▶ false
+//   look at the record ──▶ try the lock ──▶ claim the tick ──▶ work ──▶ record success ──▶ true
+//     └─ taken ─▶ false      └─ busy ─▶ false   ├─ taken ─▶ false
+//                                               └─ its run has ended without success ─▶ throw
 //
-// The lock keeps two runs apart, and the record of run-records.ts keeps a window from having a
-// second run. job-call.ts takes the steps of one call.
+// The lock keeps two runs apart, and the record of run-records.ts keeps a tick from having a second
+// run. job-call.ts takes the steps of one call.
 
 import {inBackground} from '../common/background.js';
 import type {Job} from '../options/job.js';

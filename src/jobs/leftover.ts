@@ -2,7 +2,7 @@ import {onAbort} from '../common/deadline.js';
 import {MAX_TIMER_MS, unref} from '../common/runtime.js';
 import type {Lease} from '../lease/lease.js';
 import type {Quorum} from '../lease/quorum.js';
-import type {Vote} from '../lease/vote.js';
+import {releaseAgain} from '../lease/release-again.js';
 
 /**
  * The leases of one call whose release Redis has not confirmed. Such a release is repeated in the
@@ -34,12 +34,8 @@ export class Leftover {
 
   /** Sends the releases again. @throws {QuorumError} */
   async release(): Promise<void> {
-    await Promise.all(this.#leases.map((lease) => this.#releaseOne(lease)));
+    const error = await releaseAgain(this.#quorum, this.#leases);
+    if (error !== undefined) throw error;
     this.#end();
-  }
-
-  async #releaseOne(lease: Lease): Promise<void> {
-    const vote = await new Promise<Vote>((onDecided) => lease.release({onDecided}));
-    if (vote.outcome === 'failed') throw this.#quorum.error(vote, lease.names);
   }
 }

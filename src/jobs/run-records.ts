@@ -1,15 +1,26 @@
-// Writes the record of a job's last run, which is a string beside the lock. The other half is
-// lua/job/claim-window.lua.
+// Reads and writes the record of a job's last run, which is a string beside the lock. The other half
+// is lua/job/claim-window.lua.
 //
-//   {lock:report}:last-run    1893466800504 1b9d6bcd-bbfd-4b2d-9b5d-ab8dfbbd4bed
+//   {lock:report}:last-run    1893466800504 1b9d6bcd-…-ab8dfbbd4bed 1893466800504 1893466800504 done
+//                             latest        UUID                    calledAt      countsAt      outcome
 //
-// The number is the time of the call on its caller's clock, plus `EARLY_MS`. It is not the start of
-// the window, so that machines agree while a deployment changes `windowMs`. By the UUID, a request
-// that is sent twice knows its own record. Readers ignore what follows the UUID.
+//   calledAt   the time of the call on its caller's clock, plus `EARLY_MS`
+//   countsAt   the time for which the run counts. It is not the start of a window, so that machines
+//              agree while a deployment changes `windowMs`.
+//   latest     the later of those two times. Version 0.7.0 reads only this time, and skips until the
+//              end of its window. Its own records end with the UUID, and count as a success.
+//   UUID       lets a request that is sent twice know its own record
+//   outcome    "begun", and "done" after a success
 //
-// The promise: a window belongs to a call only after a quorum of nodes has stored that call's
-// record, and a node stores at most one record for a window. Nothing is written after the run, so
-// no way in which a run can end leads to a second run.
+// Windows are fixed in UTC, but a tick can lie anywhere in its window. So the last run corrects them:
+//
+//   a call that comes after that run by   belongs to
+//   less than a tenth of a window         the tick of that run, also beyond the border
+//   more than nine tenths                 the next tick, also before the border
+//   less than one and a half windows      the next tick, even if the call has missed that tick's window
+//
+// The promise: a tick belongs to a call only after a quorum of nodes has stored that call's record,
+// and a node stores at most one call's record for a tick. No outcome leads to a second run.
 
 import {NodeError, QuorumError} from '../errors.js';
 import {askNodes, haveReplied} from '../lease/ask-nodes.js';
@@ -22,18 +33,22 @@ import {claimWindow} from '../redis/scripts.generated.js';
 // second puts the border between two whole seconds, where no scheduler fires.
 const EARLY_MS = 500;
 
-// The record outlives its window by this much, for machines whose clocks are behind. A longer time
-// would let the record of a clock that is far ahead stop the job for longer.
-const MAX_BEHIND_MS = 3_600_000;
+/** The script's reply for a run that has recorded no success. */
+const UNFINISHED = 1;
 
-/** What a call of `runIfDue` stores in Redis to claim its window. */
+/** What a call of `runIfDue` stores in Redis to claim its tick. */
 export interface RunRecord {
   readonly name: string;
-  readonly time: number;
+  readonly calledAt: number;
   readonly id: string;
-  readonly windowStart: number;
-  readonly ttlMs: number;
+  readonly windowMs: number;
 }
+
+/** A record is only compared with the stored record, or is stored with an outcome. */
+export type RecordStep = 'look' | 'begun' | 'done';
+
+/** A tick is `unfinished` if another call has begun its run, and has recorded no success. */
+export type TickState = 'due' | 'taken' | 'unfinished';
 
 export class RunRecords {
   readonly #quorum: Quorum;
@@ -46,31 +61,29 @@ export class RunRecords {
 
   /** Returns the record for a call that is made now. */
   create({name, windowMs}: Job): RunRecord {
-    const time = Math.floor(this.#wallClock()) + EARLY_MS;
-    return {
-      name,
-      time,
-      id: crypto.randomUUID(),
-      windowStart: time - (time % windowMs),
-      ttlMs: windowMs + MAX_BEHIND_MS,
-    };
+    const calledAt = Math.floor(this.#wallClock()) + EARLY_MS;
+    return {name, calledAt, id: crypto.randomUUID(), windowMs};
   }
 
   /**
-   * Stores a record, unless its window or a later one has had a run. Resolves to whether the window
-   * belongs to the record. It is harmless to call this again with the same record.
+   * Finds out whether the tick of a record is due, and if so, stores the record, unless the step is
+   * `look`. It is harmless to call this again with the same record.
    *
    * @param ended aborts when the caller no longer needs the answer.
    * @throws {QuorumError} when too few nodes have replied within `leftMs`.
    */
-  async claim(record: RunRecord, leftMs: number, ended: AbortSignal): Promise<boolean> {
+  async send(
+    step: RecordStep,
+    {name, calledAt, id, windowMs}: RunRecord,
+    leftMs: number,
+    ended: AbortSignal,
+  ): Promise<TickState> {
     const {nodes, needed, keyPrefix} = this.#quorum;
-    const {name, time, id, windowStart, ttlMs} = record;
     const replies = await askNodes(nodes, needed, {
       script: claimWindow,
       keys: [lastRunKey(keyPrefix + name)],
-      args: [`${time} ${id}`, String(windowStart), String(ttlMs)],
-      isReplicated: true,
+      args: [step, String(calledAt), id, String(windowMs)],
+      isReplicated: step === 'begun',
       timeoutMs: this.#quorum.patienceMs(Math.max(1, Math.ceil(leftMs))),
       isAnswered: (soFar) => haveReplied(soFar, needed),
       graceMs: (tookMs) => tookMs,
@@ -78,9 +91,14 @@ export class RunRecords {
     });
     if (!haveReplied(replies, needed)) {
       const errors = replies.filter((reply) => reply instanceof NodeError);
-      throw new QuorumError([name], 'Could not record a run beside', errors, nodes.size);
+      const what = step === 'look' ? 'Could not read the last run' : 'Could not record a run';
+      throw new QuorumError([name], `${what} beside`, errors, nodes.size);
     }
-    const stored = replies.filter((reply) => !(reply instanceof NodeError) && reply.length === 0);
-    return stored.length >= needed;
+
+    const answers = replies.filter((reply): reply is unknown[] => !(reply instanceof NodeError));
+    const refusals = answers.filter((answer) => answer.length > 0);
+    if (answers.length - refusals.length >= needed) return 'due';
+    // One node that knows of a success is enough.
+    return refusals.every(([refusal]) => Number(refusal) === UNFINISHED) ? 'unfinished' : 'taken';
   }
 }

@@ -1,4 +1,3 @@
-import {claimWindow} from '#internal/redis/scripts.generated.js';
 import {expect} from 'chai';
 import {QuorumError} from 'holdfast';
 
@@ -11,7 +10,7 @@ const HOURLY = {windowMs: 3_600_000, maxHoldMs: 60_000, ttlMs: 60_000};
 describe('a job with `replicas: 1`, whose replica stops between the lock and the record,', () => {
   inVirtualTime('runs as soon as the replica has confirmed the record', async (clock) => {
     const master = new VirtualMaster(clock);
-    master.stopsReplicaAt = claimWindow.sha1;
+    master.stopsReplicaAt = 'begun';
     let hasRun = false;
 
     const calling = virtualLocker(clock, [master], {replicas: 1}).runIfDue(
@@ -29,7 +28,7 @@ describe('a job with `replicas: 1`, whose replica stops between the lock and the
 
   inVirtualTime('throws if the replica stays away', async (clock) => {
     const master = new VirtualMaster(clock);
-    master.stopsReplicaAt = claimWindow.sha1;
+    master.stopsReplicaAt = 'begun';
     const locker = virtualLocker(clock, [master], {replicas: 1});
 
     const error = await rejectionOf(locker.runIfDue('a', HOURLY, () => expect.fail('it has run')));

@@ -1,4 +1,4 @@
-import {LockLostError, type Lock} from 'holdfast';
+import {JobFailedError, LockLostError, type Lock} from 'holdfast';
 
 import {TIMES} from '../spans.js';
 import {NAMES, type Call, type Context} from './call.js';
@@ -67,6 +67,7 @@ export const job: Call<JobArgs> = {
         model.violate('job', `${entry.name} has returned ${hasRun}`);
       }
     } catch (error) {
+      if (error instanceof JobFailedError && model.ticks.hasEarlierRival(tick)) return 'done';
       if (!(error instanceof WorkError) && !(error instanceof LockLostError)) throw error;
       await untilReleased(context, working);
       return 'done';
