@@ -1,0 +1,109 @@
+// The process of a call stands still before the work begins, as when another job blocks the event loop.
+import {expect} from 'chai';
+import {LockLostError} from 'holdfast';
+
+import type {Process} from '../support/memory-nodes.js';
+import {HOUR_MS, JobScene, MINUTE_MS, nameOf, TTL_MS} from './support/job-scene.js';
+
+/** Longer than the TTL; and longer than the deadline of a call too. */
+const BEYOND_TTL_MS = 12_000;
+const BEYOND_DEADLINE_MS = 20_000;
+
+/** How long after the start of a call each of its requests is on its way. */
+const REQUEST_AT_MS = {look: 0.5, lock: 1.5, claim: 2.5};
+
+describe('a call of a job', () => {
+  const scene = new JobScene();
+  const {runs, call, ended, toNext} = scene;
+  let one: Process;
+  let other: Process;
+
+  beforeEach(async () => {
+    one = await scene.runningProcess(1);
+    other = await scene.runningProcess(1);
+    await toNext(HOUR_MS);
+  });
+
+  async function blockOne(ms: number, meanwhile = (): void => {}): Promise<void> {
+    one.machine.freeze();
+    await scene.clock.advance(ms - 1000);
+    meanwhile();
+    await scene.clock.advance(1000);
+    one.machine.thaw();
+  }
+
+  for (const blockMs of [BEYOND_TTL_MS, BEYOND_DEADLINE_MS]) {
+    describe(`whose event loop is blocked for ${blockMs} ms`, () => {
+      it('runs its tick afterwards, whichever request was on its way', async () => {
+        const outcomes: Record<string, unknown> = {};
+        for (const [request, atMs] of Object.entries(REQUEST_AT_MS)) {
+          const calling = call(one);
+          await scene.clock.advance(atMs);
+          await blockOne(blockMs);
+          outcomes[request] = nameOf((await ended(calling))[0]);
+          await toNext(MINUTE_MS);
+        }
+
+        expect(outcomes).to.deep.equal({look: true, lock: true, claim: true});
+        expect(runs).to.have.length(3);
+      });
+
+      it('tries only once more', async () => {
+        const calling = call(one);
+
+        for (let attempt = 0; attempt < 2; attempt += 1) {
+          await scene.clock.until(new Promise((resolve) => one.locker.on('acquired', resolve)));
+          await blockOne(blockMs);
+        }
+
+        expect(nameOf((await ended(calling))[0])).to.be.oneOf(['LockLostError', 'QuorumError']);
+        expect(runs).to.deep.equal([]);
+      });
+
+      it('throws if the lock is busy afterwards, and nobody else has the tick', async () => {
+        const calling = call(one);
+        await scene.clock.advance(REQUEST_AT_MS.claim);
+
+        await blockOne(blockMs, () => void other.machine.run(() => other.locker.acquire('a')));
+
+        expect(nameOf((await ended(calling))[0])).to.be.oneOf(['LockLostError', 'QuorumError']);
+        expect(runs).to.deep.equal([]);
+      });
+
+      it('skips if another machine runs the tick or has run it', async () => {
+        for (const workMs of [0, 5000]) {
+          const calls = [call(one)];
+          await scene.clock.advance(REQUEST_AT_MS.lock);
+
+          await blockOne(blockMs, () => calls.push(call(other, () => other.machine.sleep(workMs))));
+
+          expect(await ended(...calls)).to.deep.equal([false, true]);
+          await toNext(MINUTE_MS);
+        }
+      });
+    });
+  }
+
+  it('begins its work under a new lock if its machine was suspended for a TTL', async () => {
+    const fences: number[] = [];
+    one.locker.on('acquired', ({fence}) => {
+      if (fences.push(fence ?? 0) === 1) setImmediate(() => one.machine.clocks.step(2 * TTL_MS));
+    });
+
+    expect(await ended(call(one, ({fence}) => fences.push(fence)))).to.deep.equal([true]);
+
+    const [lost, acquired, used] = fences;
+    expect(used).to.equal(acquired).and.not.equal(lost);
+  });
+
+  it('does not try again if its own work has blocked the event loop', async () => {
+    const calling = call(one, () => one.machine.sleep(200));
+    await scene.clock.advance(100);
+
+    await blockOne(BEYOND_TTL_MS);
+
+    expect((await ended(calling))[0]).to.be.an.instanceOf(LockLostError);
+    await scene.clock.advance(1000);
+    expect(runs).to.have.length(1);
+  });
+});

@@ -1,0 +1,180 @@
+import {expect} from 'chai';
+import {JobFailedError, LockLostError} from 'holdfast';
+
+import {KEY, type Process} from '../support/memory-nodes.js';
+import {hang, HOUR_MS, JobScene, MINUTE_MS, nameOf, TTL_MS} from './support/job-scene.js';
+
+const fail = (): Promise<never> => Promise.reject(new Error('The mail server is down'));
+
+describe('the outcome of a run', () => {
+  const scene = new JobScene();
+  const {runs, call, ended, toNext} = scene;
+  let one: Process;
+  let other: Process;
+
+  beforeEach(async () => {
+    one = scene.start({ttlMs: TTL_MS});
+    other = scene.start({ttlMs: TTL_MS});
+    await toNext(HOUR_MS);
+  });
+
+  /** Each function begins a run, and resolves when that run has failed and its lock is free. */
+  const FAILURES: Readonly<Record<string, () => Promise<unknown>>> = {
+    'has thrown': () => ended(call(one, fail)),
+    async 'has crashed'() {
+      void call(one, hang);
+      await scene.clock.advance(100);
+      one.machine.kill();
+      await scene.clock.advance(TTL_MS);
+    },
+    async 'hangs beyond `maxHoldMs`'() {
+      await ended(call(one, hang, {maxHoldMs: 5000}));
+      await scene.clock.advance(TTL_MS);
+    },
+    async 'was released by force'() {
+      void call(one, hang);
+      await scene.clock.advance(100);
+      await other.run((locker) => locker.forceRelease('a'));
+    },
+  };
+
+  for (const [failure, failRun] of Object.entries(FAILURES)) {
+    describe(`that ${failure}`, () => {
+      it('makes each later call of its tick throw, and lets the next tick run', async () => {
+        const events: unknown[] = [];
+        other.locker.on('failed', ({error}) => events.push(error));
+        other.locker.on('skipped', () => events.push('skipped'));
+        await failRun();
+
+        const errors = [...(await ended(call(other))), ...(await ended(call(other)))];
+
+        for (const error of errors) {
+          expect(error).to.be.an.instanceOf(JobFailedError);
+          expect(error).to.deep.include({code: 'ERR_JOB_FAILED', resources: ['a']});
+        }
+        expect(events).to.have.ordered.members(errors);
+        expect(runs).to.have.length(1);
+        await toNext(MINUTE_MS);
+        expect(await ended(call(other))).to.deep.equal([true]);
+      });
+    });
+  }
+
+  it('is no success if the work returns after it has lost its lock', async () => {
+    const work = () => one.machine.sleep(6000);
+
+    expect((await ended(call(one, work, {maxHoldMs: 5000})))[0]).to.be.an.instanceOf(LockLostError);
+
+    await scene.clock.advance(TTL_MS);
+    expect((await ended(call(other)))[0]).to.be.an.instanceOf(JobFailedError);
+  });
+
+  it('is not known before the lock of a crashed run has expired, so a call skips', async () => {
+    void call(one, hang);
+    await scene.clock.advance(100);
+    one.machine.kill();
+
+    await scene.clock.advance(TTL_MS / 2);
+
+    expect(await ended(call(other))).to.deep.equal([false]);
+  });
+
+  it('does not concern the call of an earlier tick, on a clock that is behind', async () => {
+    other.machine.clocks.step(-MINUTE_MS);
+
+    await ended(call(one, fail));
+
+    expect(await ended(call(other))).to.deep.equal([false]);
+  });
+
+  it('concerns the call of the same tick, on a clock that is a little behind', async () => {
+    await scene.clock.advance(20_000);
+    other.machine.clocks.step(-20_000);
+
+    await ended(call(one, fail));
+
+    expect((await ended(call(other)))[0]).to.be.an.instanceOf(JobFailedError);
+  });
+
+  it('counts as a success in a record of 0.7.0, which has no outcome', async () => {
+    const record = `${scene.clock.wall() + 500} ${crypto.randomUUID()}`;
+    await scene.send('SET', `{${KEY}}:last-run`, record);
+
+    expect(await ended(call(one))).to.deep.equal([false]);
+    await toNext(MINUTE_MS);
+    expect(await ended(call(one))).to.deep.equal([true]);
+  });
+
+  describe('that has succeeded', () => {
+    it('is recorded on all nodes', async () => {
+      await ended(call(one));
+
+      for (const node of scene.all) {
+        expect(await ended(call(scene.start({}, [node])))).to.deep.equal([false]);
+      }
+    });
+
+    it('is recorded before the lock is free', async () => {
+      const first = call(one, () => {
+        one.slow([0, 1, 2], {delayMs: 100, isUnordered: true});
+        setTimeout(() => one.slow([0, 1, 2], {delayMs: 1, isUnordered: true}), 10);
+      });
+      const outcomes = new Set<unknown>();
+
+      await scene.clock.advance(20);
+      for (let count = 0; count < 10; count += 1) {
+        outcomes.add(nameOf((await ended(call(other)))[0]));
+        await scene.clock.advance(10);
+      }
+
+      expect([await ended(first), [...outcomes]]).to.deep.equal([[true], [false]]);
+    });
+
+    it('is recorded although the locker closes during the run', async () => {
+      const calling = call(one, () => one.machine.sleep(1000));
+      await scene.clock.advance(100);
+
+      await one.run((locker) => locker.close());
+
+      expect(await ended(calling, call(other))).to.deep.equal([true, false]);
+    });
+
+    it('is recorded although the run has detached its lock', async () => {
+      await ended(call(one, (lock) => lock.detach(1000)));
+
+      await scene.clock.advance(2000);
+
+      expect(await ended(call(other))).to.deep.equal([false]);
+    });
+
+    /** Returns work after which these nodes lose the next request. */
+    const loseRecordOn = (indexes: readonly number[]) => (): void => {
+      one.slow(indexes, {lossRate: 1});
+      setTimeout(() => one.slow(indexes, {delayMs: 1}), 10);
+    };
+
+    it('is believed if only one node has the record of the success', async () => {
+      expect(await ended(call(one, loseRecordOn([0, 2])))).to.deep.equal([true]);
+
+      expect(await ended(call(other))).to.deep.equal([false]);
+    });
+
+    it('is returned soon if the record of the success is lost, and no call runs again', async () => {
+      const calling = call(one, loseRecordOn([0, 1, 2]));
+      await scene.clock.advance(TTL_MS / 10);
+
+      expect(await Promise.race([calling, Promise.resolve('pending')])).to.equal(true);
+      expect((await ended(call(other)))[0]).to.be.an.instanceOf(JobFailedError);
+      expect(runs).to.have.length(1);
+    });
+
+    it('is returned if Redis refuses the record of the success', async () => {
+      const calling = call(one, () => {
+        one.refusal = new Error('OOM command not allowed');
+        setTimeout(() => (one.refusal = undefined), 10);
+      });
+
+      expect(await ended(calling)).to.deep.equal([true]);
+    });
+  });
+});
