@@ -155,5 +155,6 @@ export class Model {
     this.looks.finish();
     this.runs.finish();
     this.starts.finish();
+    this.ticks.finish();
   }
 }

@@ -42,7 +42,7 @@ export type Rule =
   | 'description'
   /** Work runs once for all who want its result. */
   | 'once'
-  /** A job has at most one run in a window, and its call says whether it has run. */
+  /** A tick has at most one run, and a call says whether it has run or another run has failed. */
   | 'job'
   /** No more calls start than a rate limit allows. */
   | 'rate'

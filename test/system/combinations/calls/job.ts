@@ -17,7 +17,7 @@ export interface JobArgs extends Use {
 /** The model sees a run from its work on. By then, the call has had its lock for up to this long. */
 const CLAIM_MS = 15;
 
-/** A call that has got the lock, but not its window, waits this long at most for its release. */
+/** A call that has got the lock, but not its tick, waits this long at most for its release. */
 const RELEASE_MS = 4000;
 
 class WorkError extends Error {}
@@ -55,6 +55,7 @@ export const job: Call<JobArgs> = {
       model.ticks.began(tick);
       await use(context, args, lock);
       if (args.fails) throw new WorkError();
+      model.ticks.succeeded(tick);
     }
 
     try {
@@ -63,17 +64,21 @@ export const job: Call<JobArgs> = {
         {...options, windowMs, maxHoldMs: options.maxHoldMs ?? Infinity},
         (lock) => (working = asSection(context, lock, () => work(lock))),
       );
+      model.ticks.returned(tick);
       if (hasRun !== (working !== undefined)) {
         model.violate('job', `${entry.name} has returned ${hasRun}`);
       }
     } catch (error) {
-      if (error instanceof JobFailedError && model.ticks.hasEarlierRival(tick)) return 'done';
+      if (error instanceof JobFailedError) {
+        model.ticks.reportedFailure(tick);
+        return 'done';
+      }
       if (!(error instanceof WorkError) && !(error instanceof LockLostError)) throw error;
       await untilReleased(context, working);
       return 'done';
     }
-    // Only a busy lock explains a skip in a window that nobody else has asked for.
-    return model.ticks.hasEarlierRival(tick) ? 'done' : 'busy';
+    // Otherwise only a busy lock explains a skip.
+    return model.ticks.mayBeSettled(tick) ? 'done' : 'busy';
   },
 };
 
