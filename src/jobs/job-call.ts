@@ -24,6 +24,7 @@ import {Deadline, onAbort} from '../common/deadline.js';
 import {outsideSections} from '../common/flow.js';
 import {within} from '../common/within.js';
 import {JobFailedError, LockLostError, QuorumError} from '../errors.js';
+import {nextId} from '../events.js';
 import type {Issuer} from '../issuer.js';
 import type {Lease} from '../lease/lease.js';
 import type {Quorum} from '../lease/quorum.js';
@@ -116,17 +117,17 @@ export class JobCall {
     onLost: (error: unknown) => void,
   ): Promise<boolean> {
     const {issuer, quorum} = this.#parts;
-    const attempt = async (): Promise<boolean> => {
-      const lock = await issuer.tryAcquire(this.#job.request, {
-        tryAcquire: (request) => this.#tryAcquire(request, heldUp),
+    const attempt = async (request: Request): Promise<boolean> => {
+      const lock = await issuer.tryAcquire(request, {
+        tryAcquire: (limited) => this.#tryAcquire(limited, heldUp),
       });
       return lock !== undefined && this.#runUnder(lock, work, onLost);
     };
-    const hasRun = await attempt().catch(async (error: unknown) => {
+    const hasRun = await attempt(this.#job.request).catch(async (error: unknown) => {
       if (!this.#mayTryAgainAfter(error)) throw error;
       // The record stays the same, so a tick that this call has claimed is still its own.
       this.#startedAt = quorum.clock.now();
-      if (await attempt()) return true;
+      if (await attempt({...this.#job.request, id: nextId()})) return true;
       // The lock is busy, but its holder may be unable to run a tick that this call has claimed.
       if (this.#tick === 'due') throw error;
       return false;

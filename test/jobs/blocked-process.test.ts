@@ -84,6 +84,17 @@ describe('a call of a job', () => {
     });
   }
 
+  it('gives the events of its second lock an `id` of their own', async () => {
+    const ids = new Set<number>();
+    one.locker.on('acquired', ({id}) => ids.add(id));
+    const calling = call(one);
+    await scene.clock.advance(REQUEST_AT_MS.claim);
+
+    await blockOne(BEYOND_TTL_MS);
+
+    expect([await ended(calling), ids.size]).to.deep.equal([[true], 2]);
+  });
+
   it('begins its work under a new lock if its machine was suspended for a TTL', async () => {
     const fences: number[] = [];
     one.locker.on('acquired', ({fence}) => {
