@@ -22,6 +22,7 @@ import type {Acquired, Acquirer} from '../acquire/acquirer.js';
 import {checkDone} from '../common/check.js';
 import {Deadline, onAbort} from '../common/deadline.js';
 import {outsideSections} from '../common/flow.js';
+import {unref} from '../common/runtime.js';
 import {within} from '../common/within.js';
 import {JobFailedError, LockLostError, QuorumError} from '../errors.js';
 import {nextId} from '../events.js';
@@ -55,9 +56,6 @@ const AFTER_DEADLINE_MS = 50;
 /** After an outage, Redis can grant the lock to a late copy of a request, which is released at once. */
 const LATE_COPIES_MS = 200;
 
-/** If a call notices its deadline this late, the cause is its own process and not Redis. */
-const OVERDUE_MS = 1000;
-
 export class JobCall {
   /** What the caller gets. After a loss of the lock, it rejects although the work goes on. */
   readonly result: Promise<boolean>;
@@ -75,6 +73,8 @@ export class JobCall {
   #state: 'starting' | 'working' | 'ending' = 'starting';
   /** What Redis has last said of this call's tick. */
   #tick: TickState = 'due';
+  /** Whether the process has run in the third quarter of the time of the first attempt. */
+  #wasAwake = false;
   #leftover: Leftover | undefined;
 
   /** Begins the call. `earlierCalls` are the locker's calls for the same job, the oldest first. */
@@ -87,7 +87,12 @@ export class JobCall {
 
     let onLost!: (error: unknown) => void;
     const lost = new Promise<never>((_, reject) => (onLost = reject));
-    const running = this.#run(work, heldUp, onLost);
+    const halfTime = setTimeout(
+      () => (this.#wasAwake = !this.#isInLastQuarter),
+      parts.retries.askOnceMs / 2,
+    );
+    unref(halfTime);
+    const running = this.#run(work, heldUp, onLost).finally(() => clearTimeout(halfTime));
     this.result = Promise.race([lost, running]);
     this.#ended = running.then(ignore).catch(ignore);
     this.gone = this.#ended.then(() => this.#leftover?.gone);
@@ -109,6 +114,10 @@ export class JobCall {
   get #leftMs(): number {
     const {quorum, retries} = this.#parts;
     return this.#startedAt + retries.askOnceMs - quorum.clock.now();
+  }
+
+  get #isInLastQuarter(): boolean {
+    return this.#leftMs < this.#parts.retries.askOnceMs / 4;
   }
 
   async #run(
@@ -142,8 +151,9 @@ export class JobCall {
    */
   #mayTryAgainAfter(error: unknown): boolean {
     if (this.#state !== 'starting' || this.#overtaken.signal.aborted) return false;
-    const isOverdue = error instanceof QuorumError && this.#leftMs < -OVERDUE_MS;
-    return error instanceof LockLostError || isOverdue;
+    // A block can end just at the deadline, so the time of the error does not tell it from an outage.
+    const hasStoodStill = this.#isInLastQuarter && !this.#wasAwake;
+    return error instanceof LockLostError || (error instanceof QuorumError && hasStoodStill);
   }
 
   /** Resolves to undefined if the lock is busy, or the tick has had a successful run. */

@@ -95,6 +95,34 @@ describe('a call of a job', () => {
     expect([await ended(calling), ids.size]).to.deep.equal([[true], 2]);
   });
 
+  it('runs its tick after a block that ends near its deadline', async () => {
+    const lost: unknown[] = [];
+    for (const blockMs of [14_997, 14_999, 15_000, 15_500]) {
+      for (const [request, atMs] of Object.entries(REQUEST_AT_MS)) {
+        const calling = call(one);
+        await scene.clock.advance(atMs);
+        await blockOne(blockMs);
+        if ((await ended(calling))[0] !== true) lost.push(`${request} for ${blockMs} ms`);
+        await toNext(MINUTE_MS);
+      }
+    }
+
+    expect(lost).to.deep.equal([]);
+  });
+
+  it('does not try again after an outage in which it was blocked only briefly', async () => {
+    one.cut(0);
+    const calling = call(one);
+    await scene.clock.advance(7000);
+
+    await blockOne(2000);
+
+    await scene.clock.advance(6100);
+    expect(nameOf(await Promise.race([calling, Promise.resolve('pending')]))).to.equal(
+      'QuorumError',
+    );
+  });
+
   it('begins its work under a new lock if its machine was suspended for a TTL', async () => {
     const fences: number[] = [];
     one.locker.on('acquired', ({fence}) => {
