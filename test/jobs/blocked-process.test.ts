@@ -1,9 +1,9 @@
 // The process of a call stands still before the work begins, as when another job blocks the event loop.
 import {expect} from 'chai';
-import {LockLostError} from 'holdfast';
+import {LockLostError, QuorumError} from 'holdfast';
 
 import type {Process} from '../support/memory-nodes.js';
-import {HOUR_MS, JobScene, MINUTE_MS, nameOf, TTL_MS} from './support/job-scene.js';
+import {HOUR_MS, JobScene, MINUTE_MS, TTL_MS} from './support/job-scene.js';
 
 /** Longer than the TTL; and longer than the deadline of a call too. */
 const BEYOND_TTL_MS = 12_000;
@@ -32,57 +32,75 @@ describe('a call of a job', () => {
     one.machine.thaw();
   }
 
-  for (const blockMs of [BEYOND_TTL_MS, BEYOND_DEADLINE_MS]) {
-    describe(`whose event loop is blocked for ${blockMs} ms`, () => {
-      it('runs its tick afterwards, whichever request was on its way', async () => {
-        const outcomes: Record<string, unknown> = {};
-        for (const [request, atMs] of Object.entries(REQUEST_AT_MS)) {
-          const calling = call(one);
-          await scene.clock.advance(atMs);
-          await blockOne(blockMs);
-          outcomes[request] = nameOf((await ended(calling))[0]);
-          await toNext(MINUTE_MS);
-        }
-
-        expect(outcomes).to.deep.equal({look: true, lock: true, claim: true});
-        expect(runs).to.have.length(3);
-      });
-
-      it('tries only once more', async () => {
+  /** Blocks a call during each of its requests, and resolves to the cases in which it has not run. */
+  async function lostAfterBlocks(lengthsMs: readonly number[]): Promise<string[]> {
+    const lost: string[] = [];
+    for (const blockMs of lengthsMs) {
+      for (const [request, atMs] of Object.entries(REQUEST_AT_MS)) {
         const calling = call(one);
-
-        for (let attempt = 0; attempt < 2; attempt += 1) {
-          await scene.clock.until(new Promise((resolve) => one.locker.on('acquired', resolve)));
-          await blockOne(blockMs);
-        }
-
-        expect(nameOf((await ended(calling))[0])).to.be.oneOf(['LockLostError', 'QuorumError']);
-        expect(runs).to.deep.equal([]);
-      });
-
-      it('throws if the lock is busy afterwards, and nobody else has the tick', async () => {
-        const calling = call(one);
-        await scene.clock.advance(REQUEST_AT_MS.claim);
-
-        await blockOne(blockMs, () => void other.machine.run(() => other.locker.acquire('a')));
-
-        expect(nameOf((await ended(calling))[0])).to.be.oneOf(['LockLostError', 'QuorumError']);
-        expect(runs).to.deep.equal([]);
-      });
-
-      it('skips if another machine runs the tick or has run it', async () => {
-        for (const workMs of [0, 5000]) {
-          const calls = [call(one)];
-          await scene.clock.advance(REQUEST_AT_MS.lock);
-
-          await blockOne(blockMs, () => calls.push(call(other, () => other.machine.sleep(workMs))));
-
-          expect(await ended(...calls)).to.deep.equal([false, true]);
-          await toNext(MINUTE_MS);
-        }
-      });
-    });
+        await scene.clock.advance(atMs);
+        await blockOne(blockMs);
+        if ((await ended(calling))[0] !== true) lost.push(`${request} for ${blockMs} ms`);
+        await toNext(MINUTE_MS);
+      }
+    }
+    return lost;
   }
+
+  /** Plays a scene for each length of a block, each time at a new tick. */
+  async function forEachBlock(play: (blockMs: number) => Promise<void>): Promise<void> {
+    for (const blockMs of [BEYOND_TTL_MS, BEYOND_DEADLINE_MS]) {
+      await play(blockMs);
+      await toNext(MINUTE_MS);
+    }
+  }
+
+  it('runs its tick after a block of 12 s or 20 s, whichever request was on its way', async () => {
+    expect(await lostAfterBlocks([BEYOND_TTL_MS, BEYOND_DEADLINE_MS])).to.deep.equal([]);
+    expect(runs).to.have.length(6);
+  });
+
+  it('runs its tick after a block that ends near its deadline', async () => {
+    expect(await lostAfterBlocks([14_997, 14_999, 15_000, 15_500])).to.deep.equal([]);
+  });
+
+  it('tries only once more', () =>
+    forEachBlock(async (blockMs) => {
+      const calling = call(one);
+
+      for (let attempt = 0; attempt < 2; attempt += 1) {
+        await scene.clock.until(new Promise((resolve) => one.locker.on('acquired', resolve)));
+        await blockOne(blockMs);
+      }
+
+      expect((await ended(calling))[0]).to.be.an.instanceOf(LockLostError);
+      expect(runs).to.deep.equal([]);
+    }));
+
+  it('throws if the lock is busy after a block, and nobody else has the tick', () =>
+    forEachBlock(async (blockMs) => {
+      const byHand = () => other.locker.using('a', () => other.machine.sleep(5000));
+      const calling = call(one);
+      await scene.clock.advance(REQUEST_AT_MS.claim);
+
+      await blockOne(blockMs, () => void other.machine.run(byHand));
+
+      expect((await ended(calling))[0]).to.be.an.instanceOf(LockLostError);
+      expect(runs).to.deep.equal([]);
+    }));
+
+  it('skips after a block if another machine runs the tick or has run it', async () => {
+    for (const workMs of [0, 5000]) {
+      await forEachBlock(async (blockMs) => {
+        const calls = [call(one)];
+        await scene.clock.advance(REQUEST_AT_MS.lock);
+
+        await blockOne(blockMs, () => calls.push(call(other, () => other.machine.sleep(workMs))));
+
+        expect(await ended(...calls)).to.deep.equal([false, true]);
+      });
+    }
+  });
 
   it('gives the events of its second lock an `id` of their own', async () => {
     const ids = new Set<number>();
@@ -95,21 +113,6 @@ describe('a call of a job', () => {
     expect([await ended(calling), ids.size]).to.deep.equal([[true], 2]);
   });
 
-  it('runs its tick after a block that ends near its deadline', async () => {
-    const lost: unknown[] = [];
-    for (const blockMs of [14_997, 14_999, 15_000, 15_500]) {
-      for (const [request, atMs] of Object.entries(REQUEST_AT_MS)) {
-        const calling = call(one);
-        await scene.clock.advance(atMs);
-        await blockOne(blockMs);
-        if ((await ended(calling))[0] !== true) lost.push(`${request} for ${blockMs} ms`);
-        await toNext(MINUTE_MS);
-      }
-    }
-
-    expect(lost).to.deep.equal([]);
-  });
-
   it('does not try again after an outage in which it was blocked only briefly', async () => {
     one.cut(0);
     const calling = call(one);
@@ -118,8 +121,8 @@ describe('a call of a job', () => {
     await blockOne(2000);
 
     await scene.clock.advance(6100);
-    expect(nameOf(await Promise.race([calling, Promise.resolve('pending')]))).to.equal(
-      'QuorumError',
+    expect(await Promise.race([calling, Promise.resolve('pending')])).to.be.an.instanceOf(
+      QuorumError,
     );
   });
 

@@ -1,8 +1,9 @@
 import {expect} from 'chai';
-import {JobFailedError, LockLostError} from 'holdfast';
+import {JobFailedError, Locker, LockLostError} from 'holdfast';
 
 import {KEY, type Process} from '../support/memory-nodes.js';
-import {hang, HOUR_MS, JobScene, MINUTE_MS, nameOf, TTL_MS} from './support/job-scene.js';
+import {at} from '../support/nodes.js';
+import {hang, HOUR_MS, JobScene, MINUTE_MS, TTL_MS} from './support/job-scene.js';
 
 const fail = (): Promise<never> => Promise.reject(new Error('The mail server is down'));
 
@@ -20,45 +21,46 @@ describe('the outcome of a run', () => {
 
   /** Each function begins a run, and resolves when that run has failed and its lock is free. */
   const FAILURES: Readonly<Record<string, () => Promise<unknown>>> = {
-    'has thrown': () => ended(call(one, fail)),
-    async 'has crashed'() {
+    'an error': () => ended(call(one, fail)),
+    async 'a crash'() {
       void call(one, hang);
       await scene.clock.advance(100);
       one.machine.kill();
       await scene.clock.advance(TTL_MS);
     },
-    async 'hangs beyond `maxHoldMs`'() {
+    async 'a hang'() {
       await ended(call(one, hang, {maxHoldMs: 5000}));
       await scene.clock.advance(TTL_MS);
     },
-    async 'was released by force'() {
+    async 'a forced release'() {
       void call(one, hang);
       await scene.clock.advance(100);
       await other.run((locker) => locker.forceRelease('a'));
     },
   };
 
-  for (const [failure, failRun] of Object.entries(FAILURES)) {
-    describe(`that ${failure}`, () => {
-      it('makes each later call of its tick throw, and lets the next tick run', async () => {
-        const events: unknown[] = [];
-        other.locker.on('failed', ({error}) => events.push(error));
-        other.locker.on('skipped', () => events.push('skipped'));
-        await failRun();
+  it('makes each later call of its tick throw after a failure, and lets the next tick run', async () => {
+    const events: unknown[] = [];
+    other.locker.on('failed', ({error}) => events.push(error));
+    other.locker.on('skipped', () => events.push('skipped'));
 
-        const errors = [...(await ended(call(other))), ...(await ended(call(other)))];
+    for (const [failure, failRun] of Object.entries(FAILURES)) {
+      one = scene.start({ttlMs: TTL_MS});
+      await failRun();
 
-        for (const error of errors) {
-          expect(error).to.be.an.instanceOf(JobFailedError);
-          expect(error).to.deep.include({code: 'ERR_JOB_FAILED', resources: ['a']});
-        }
-        expect(events).to.have.ordered.members(errors);
-        expect(runs).to.have.length(1);
-        await toNext(MINUTE_MS);
-        expect(await ended(call(other))).to.deep.equal([true]);
-      });
-    });
-  }
+      const errors = [...(await ended(call(other))), ...(await ended(call(other)))];
+
+      for (const error of errors) {
+        expect(error, failure).to.be.an.instanceOf(JobFailedError);
+        expect(error, failure).to.deep.include({code: 'ERR_JOB_FAILED', resources: ['a']});
+      }
+      expect(events.splice(0), failure).to.have.ordered.members(errors);
+      await toNext(MINUTE_MS);
+      expect(await ended(call(other)), failure).to.deep.equal([true]);
+      expect(runs.splice(0), failure).to.have.length(2);
+      await toNext(MINUTE_MS);
+    }
+  });
 
   it('is no success if the work returns after it has lost its lock', async () => {
     const work = () => one.machine.sleep(6000);
@@ -115,19 +117,17 @@ describe('the outcome of a run', () => {
     });
 
     it('is recorded before the lock is free', async () => {
-      const first = call(one, () => {
-        one.slow([0, 1, 2], {delayMs: 100, isUnordered: true});
-        setTimeout(() => one.slow([0, 1, 2], {delayMs: 1, isUnordered: true}), 10);
+      const redis = at(scene.all, 0);
+      const slow = new Locker({
+        async send(command, args) {
+          if (args.includes('done')) await scene.clock.sleep(100);
+          return redis.send(command, args);
+        },
       });
-      const outcomes = new Set<unknown>();
+      const first = slow.runIfDue('a', {windowMs: MINUTE_MS, maxHoldMs: MINUTE_MS}, () => {});
+      await scene.clock.advance(50);
 
-      await scene.clock.advance(20);
-      for (let count = 0; count < 10; count += 1) {
-        outcomes.add(nameOf((await ended(call(other)))[0]));
-        await scene.clock.advance(10);
-      }
-
-      expect([await ended(first), [...outcomes]]).to.deep.equal([[true], [false]]);
+      expect(await ended(first, call(scene.start({}, [redis])))).to.deep.equal([true, false]);
     });
 
     it('is recorded although the locker closes during the run', async () => {

@@ -8,10 +8,6 @@ export const TTL_MS = 10_000;
 
 export const hang = (): Promise<never> => new Promise(() => {});
 
-/** Returns the result of a call, or the name of its error. */
-export const nameOf = (outcome: unknown): unknown =>
-  outcome instanceof Error ? outcome.name : outcome;
-
 /** Processes that call the job `a`, by default with a window of a minute. */
 export class JobScene extends MemoryNodes {
   /** When each run began, on the true clock. */
