@@ -47,6 +47,8 @@ describe('a call of a job', () => {
     return lost;
   }
 
+  const byHand = () => other.locker.using('a', () => other.machine.sleep(5000));
+
   /** Plays a scene for each length of a block, each time at a new tick. */
   async function forEachBlock(play: (blockMs: number) => Promise<void>): Promise<void> {
     for (const blockMs of [BEYOND_TTL_MS, BEYOND_DEADLINE_MS]) {
@@ -79,7 +81,6 @@ describe('a call of a job', () => {
 
   it('throws if the lock is busy after a block, and nobody else has the tick', () =>
     forEachBlock(async (blockMs) => {
-      const byHand = () => other.locker.using('a', () => other.machine.sleep(5000));
       const calling = call(one);
       await scene.clock.advance(REQUEST_AT_MS.claim);
 

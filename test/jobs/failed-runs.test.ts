@@ -107,6 +107,12 @@ describe('the outcome of a run', () => {
     expect(await ended(call(one))).to.deep.equal([true]);
   });
 
+  /** Returns work after which these nodes lose the next request. */
+  const loseRecordOn = (indexes: readonly number[]) => (): void => {
+    one.slow(indexes, {lossRate: 1});
+    setTimeout(() => one.slow(indexes, {delayMs: 1}), 10);
+  };
+
   describe('that has succeeded', () => {
     it('is recorded on all nodes', async () => {
       await ended(call(one));
@@ -146,12 +152,6 @@ describe('the outcome of a run', () => {
 
       expect(await ended(call(other))).to.deep.equal([false]);
     });
-
-    /** Returns work after which these nodes lose the next request. */
-    const loseRecordOn = (indexes: readonly number[]) => (): void => {
-      one.slow(indexes, {lossRate: 1});
-      setTimeout(() => one.slow(indexes, {delayMs: 1}), 10);
-    };
 
     it('is believed if only one node has the record of the success', async () => {
       expect(await ended(call(one, loseRecordOn([0, 2])))).to.deep.equal([true]);

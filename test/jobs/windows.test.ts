@@ -155,11 +155,14 @@ describe('a job that is called', () => {
   }
 
   it('hourly at minute 47 soon gets over a first run in the next window', async () => {
-    const lateMs = (dice: Dice, tick: number) => dice.whole(tick === 0 ? 13 : 0, 20) * MINUTE;
+    const schedule: Schedule = {
+      ...each(HOUR, 47 * MINUTE),
+      lateMs: (dice, tick) => dice.whole(tick === 0 ? 13 : 0, 20) * MINUTE,
+    };
     let lost = 0;
 
     for (const trial of TRIALS) {
-      const faults = await faultsIn(() => ({...each(HOUR, 47 * MINUTE), lateMs}), trial);
+      const faults = await faultsIn(() => schedule, trial);
       expect(faults.repeated).to.equal(0);
       lost += faults.lost;
     }
