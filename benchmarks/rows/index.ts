@@ -5,6 +5,7 @@ import {promisify} from 'node:util';
 import {rolldown} from 'rolldown';
 
 import {startReplicated} from '../../test/support/servers/start-replicated.js';
+import {otherCalls} from './calls.js';
 import {contendedRows} from './contended.js';
 import {median, nowMs, type Goal, type Line} from '../harness/figures.js';
 import {growth} from './growth.js';
@@ -362,6 +363,8 @@ export const rows: Readonly<Record<string, Row>> = {
   },
 
   'rate-checks': rateChecks,
+
+  calls: otherCalls,
 
   import: {
     title: 'Import the library when ioredis is there',

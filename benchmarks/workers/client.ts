@@ -3,7 +3,7 @@
 import type * as Holdfast from 'holdfast';
 
 import {libraries} from '../../test/support/clients/clients.js';
-import {median} from '../harness/figures.js';
+import {alternate, type Rivals} from '../harness/alternate.js';
 import {COMPARE_AND_DELETE} from '../harness/subjects.js';
 
 /** ioredis sends an arbitrary command with `call`, and node-redis with `sendCommand`. */
@@ -26,32 +26,17 @@ const send = (...command: string[]): Promise<unknown> =>
 const sha1 = String(await send('SCRIPT', 'LOAD', COMPARE_AND_DELETE));
 
 const locker = new Locker(client);
-const sections = {
-  async holdfast(key: string) {
-    const lock = await locker.acquire(key);
+const sections: Rivals = {
+  async holdfast(index) {
+    const lock = await locker.acquire(`${index}`);
     await lock.release();
   },
-  async 'by hand'(key: string) {
+  async 'by hand'(index) {
     const token = crypto.randomUUID();
-    await send('SET', key, token, 'NX', 'PX', '10000');
-    await send('EVALSHA', sha1, '1', key, token);
+    await send('SET', `${index}`, token, 'NX', 'PX', '10000');
+    await send('EVALSHA', sha1, '1', `${index}`, token);
   },
 };
 
-const us: Record<string, number[]> = {holdfast: [], 'by hand': []};
-// The first turn warms up.
-for (let turn = 0; turn <= Number(turns); turn += 1) {
-  for (const [subject, section] of Object.entries(sections)) {
-    const times: number[] = [];
-    const endAt = performance.now() + Number(forMs);
-    for (let now = performance.now(); now < endAt;) {
-      await section(`${times.length}`);
-      const before = now;
-      now = performance.now();
-      times.push(1000 * (now - before));
-    }
-    // The median ignores the sections that other processes have interrupted.
-    if (turn > 0) us[subject]?.push(median(times));
-  }
-}
+const us = await alternate(sections, Number(turns), Number(forMs));
 process.stdout.write(JSON.stringify(us), () => process.exit());
