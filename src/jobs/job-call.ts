@@ -16,7 +16,7 @@
 // The other machines may skip meanwhile, because the machine that is in their way has a call for
 // the new tick too.
 
-import {abortable, delay} from 'abort-controller-x';
+import {delay} from 'abort-controller-x';
 
 import type {Acquired, Acquirer} from '../acquire/acquirer.js';
 import {checkDone} from '../common/check.js';
@@ -66,8 +66,6 @@ export class JobCall {
   readonly #record: RunRecord;
   /** When the present attempt has begun. */
   #startedAt: number;
-  /** Aborts when this call has to make way for the next tick. */
-  readonly #overtaken = new AbortController();
   /** Resolves when the work and the first release have ended. Never rejects. */
   readonly #ended: Promise<void>;
   #state: 'starting' | 'working' | 'ending' = 'starting';
@@ -75,6 +73,10 @@ export class JobCall {
   #tick: TickState = 'due';
   /** Whether the process has run in the third quarter of the time of the first attempt. */
   #wasAwake = false;
+  /** Set when this call has to make way for the next tick. */
+  #overtaken: QuorumError | undefined;
+  /** The deadline of the latest step. */
+  #deadline: Deadline | undefined;
   #leftover: Leftover | undefined;
 
   /** Begins the call. `earlierCalls` are the locker's calls for the same job, the oldest first. */
@@ -105,10 +107,19 @@ export class JobCall {
     const heldUp: JobCall[] = [];
     for (const call of earlierCalls) {
       if (call.#record.calledAt > thisTickFrom) break;
-      if (call.#state === 'starting') call.#overtaken.abort(call.#failure());
+      if (call.#state === 'starting') call.#makeWay();
       if (call.#state !== 'working') heldUp.push(call);
     }
     return heldUp;
+  }
+
+  #makeWay(): void {
+    this.#overtaken ??= this.#failure();
+    this.#deadline?.end(this.#overtaken);
+  }
+
+  #throwIfOvertaken(): void {
+    if (this.#overtaken !== undefined) throw this.#overtaken;
   }
 
   get #leftMs(): number {
@@ -150,7 +161,7 @@ export class JobCall {
    * loop. The other machines have skipped meanwhile, so the tick depends on this call.
    */
   #mayTryAgainAfter(error: unknown): boolean {
-    if (this.#state !== 'starting' || this.#overtaken.signal.aborted) return false;
+    if (this.#state !== 'starting' || this.#overtaken !== undefined) return false;
     // A block can end just at the deadline, so the time of the error does not tell it from an outage.
     const hasStoodStill = this.#isInLastQuarter && !this.#wasAwake;
     return error instanceof LockLostError || (error instanceof QuorumError && hasStoodStill);
@@ -166,7 +177,7 @@ export class JobCall {
 
     const acquired = await this.#ask(request);
     if (acquired !== undefined || heldUp.length === 0) return acquired;
-    await this.#persist(closing, (ended) => delay(ended, LATE_COPIES_MS));
+    await this.#persist(closing, ({signal}) => delay(signal, LATE_COPIES_MS));
     return this.#ask(request);
   }
 
@@ -180,7 +191,7 @@ export class JobCall {
       {...request, outlastsOutage: true, onUnconfirmed: (leases) => this.#leave(leases)},
       this.#startedAt,
     );
-    if (acquired === undefined) this.#overtaken.signal.throwIfAborted();
+    if (acquired === undefined) this.#throwIfOvertaken();
     return acquired;
   }
 
@@ -221,7 +232,7 @@ export class JobCall {
   async #claimTick(lock: Lock): Promise<boolean> {
     try {
       const tick = await this.#send('begun', lock.signal);
-      this.#overtaken.signal.throwIfAborted();
+      this.#throwIfOvertaken();
       // This call has the lock, so the other run has ended or has lost its lock.
       if (tick === 'unfinished') throw new JobFailedError([this.#job.name]);
       return tick === 'due';
@@ -233,8 +244,8 @@ export class JobCall {
   }
 
   async #send(step: RecordStep, signal: AbortSignal): Promise<TickState> {
-    this.#tick = await this.#persist(signal, (ended) =>
-      this.#parts.records.send(step, this.#record, this.#leftMs + AFTER_DEADLINE_MS, ended),
+    this.#tick = await this.#persist(signal, (deadline) =>
+      this.#parts.records.send(step, this.#record, this.#leftMs + AFTER_DEADLINE_MS, deadline),
     );
     return this.#tick;
   }
@@ -267,22 +278,16 @@ export class JobCall {
   }
 
   /** Repeats a step after failures of Redis, until the call is overtaken or at its deadline. */
-  async #persist<T>(signal: AbortSignal, step: (ended: AbortSignal) => Promise<T>): Promise<T> {
+  async #persist<T>(signal: AbortSignal, step: (deadline: Deadline) => Promise<T>): Promise<T> {
     const {quorum, retries, acquirer} = this.#parts;
-    const signals = [signal, this.#overtaken.signal];
-    const deadline = new Deadline(
-      this.#leftMs,
-      signals,
-      () => this.#failure(),
-      quorum.nodes.gathering,
-    );
-    const {signal: ended} = deadline;
+    signal.throwIfAborted();
+    this.#throwIfOvertaken();
+    const timedOut = (): Error => this.#failure();
+    const deadline = new Deadline(this.#leftMs, [signal], timedOut, quorum.nodes.gathering);
+    this.#deadline = deadline;
+    const onFailure = (error: QuorumError): void => acquirer.noteFailure(this.#job.request, error);
     try {
-      ended.throwIfAborted();
-      return await retries.run(() => abortable(ended, step(ended)), {
-        signal: ended,
-        onFailure: (error) => acquirer.noteFailure(this.#job.request, error),
-      });
+      return await retries.runUntil(deadline, () => step(deadline), onFailure);
     } finally {
       deadline.close();
     }

@@ -76,7 +76,7 @@ export class RunRecords {
     step: RecordStep,
     {name, calledAt, id, windowMs}: RunRecord,
     leftMs: number,
-    ended: AbortSignal,
+    ended: Pick<AbortSignal, 'aborted'>,
   ): Promise<TickState> {
     const {nodes, needed, keyPrefix} = this.#quorum;
     const replies = await askNodes(nodes, needed, {
