@@ -100,7 +100,7 @@ export function resolveOnce<T>(
   if (typeof serialize !== 'function') throw typeError('serialize', 'a function', serialize);
   if (typeof parse !== 'function') throw typeError('parse', 'a function', parse);
 
-  const request = {...resolveAcquire(resource, acquire, settings), isOfOnce: true};
+  const request = Object.assign(resolveAcquire(resource, acquire, settings), {isOfOnce: true});
   return {keepMs, ifUnavailable, request, serialize, parse};
 }
 

@@ -71,7 +71,9 @@ const KINDS: ReadonlyMap<unknown, Kind> = new Map<string, Kind>([
  */
 function kindNameOf(value: unknown): string | undefined {
   if (typeof value === 'string' || Number.isFinite(value)) return undefined;
-  const name: unknown = Object(value).constructor?.name;
+  const {constructor}: {constructor?: {name?: unknown}} = Object(value);
+  if (constructor === Object || constructor === Array) return undefined;
+  const name = constructor?.name;
   if (typeof name !== 'string' || !KINDS.has(name)) return undefined;
   const builtIn = name === 'Buffer' ? 'Uint8Array' : name;
   return Object.prototype.toString.call(value) === `[object ${builtIn}]` ? name : undefined;
