@@ -1,7 +1,7 @@
 // Remembers when the event loop was blocked, so that an error does not blame Redis for the lost
 // time. A block shows as a callback that comes late, so a stopped process looks the same, and the
-// part of a block before the callback was due stays unknown. This knowledge only explains a
-// failure, and never decides whether a call fails.
+// part of a block before the callback was due stays unknown. So this knowledge only explains a
+// failure, or gives a call another try, and never makes a call fail.
 
 /** A healthy event loop can be this late. */
 const MIN_BLOCK_MS = 20;

@@ -22,7 +22,6 @@ import type {Acquired, Acquirer} from '../acquire/acquirer.js';
 import {checkDone} from '../common/check.js';
 import {Deadline, onAbort} from '../common/deadline.js';
 import {outsideSections} from '../common/flow.js';
-import {unref} from '../common/runtime.js';
 import {within} from '../common/within.js';
 import {JobFailedError, LockLostError, QuorumError} from '../errors.js';
 import {nextId} from '../events.js';
@@ -71,8 +70,6 @@ export class JobCall {
   #state: 'starting' | 'working' | 'ending' = 'starting';
   /** What Redis has last said of this call's tick. */
   #tick: TickState = 'due';
-  /** Whether the process has run in the third quarter of the time of the first attempt. */
-  #wasAwake = false;
   /** Set when this call has to make way for the next tick. */
   #overtaken: QuorumError | undefined;
   /** The deadline of the latest step. */
@@ -89,12 +86,7 @@ export class JobCall {
 
     let onLost!: (error: unknown) => void;
     const lost = new Promise<never>((_, reject) => (onLost = reject));
-    const halfTime = setTimeout(
-      () => (this.#wasAwake = !this.#isInLastQuarter),
-      parts.retries.askOnceMs / 2,
-    );
-    unref(halfTime);
-    const running = this.#run(work, heldUp, onLost).finally(() => clearTimeout(halfTime));
+    const running = this.#run(work, heldUp, onLost);
     this.result = Promise.race([lost, running]);
     this.#ended = running.then(ignore).catch(ignore);
     this.gone = this.#ended.then(() => this.#leftover?.gone);
@@ -125,10 +117,6 @@ export class JobCall {
   get #leftMs(): number {
     const {quorum, retries} = this.#parts;
     return this.#startedAt + retries.askOnceMs - quorum.clock.now();
-  }
-
-  get #isInLastQuarter(): boolean {
-    return this.#leftMs < this.#parts.retries.askOnceMs / 4;
   }
 
   async #run(
@@ -162,8 +150,8 @@ export class JobCall {
    */
   #mayTryAgainAfter(error: unknown): boolean {
     if (this.#state !== 'starting' || this.#overtaken !== undefined) return false;
-    // A block can end just at the deadline, so the time of the error does not tell it from an outage.
-    const hasStoodStill = this.#isInLastQuarter && !this.#wasAwake;
+    const {clock} = this.#parts.quorum;
+    const hasStoodStill = clock.blocks.causeOfDelay(this.#startedAt, clock.now()) !== 'redis';
     return error instanceof LockLostError || (error instanceof QuorumError && hasStoodStill);
   }
 
