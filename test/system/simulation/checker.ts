@@ -1,12 +1,19 @@
+import {LOSS} from '#internal/lock/loss-reasons.js';
+
 import {FencedResource} from './fenced-resource.js';
 import type {History} from './history.js';
 import type {Holder} from './holder.js';
+import type {Incidents} from './incidents.js';
 import type {Plan} from './plan.js';
 
 // A process that has just continued needs this time to be notified.
 const AWAKE_MS = 50;
 
+// A lease is valid for at least this share of its TTL.
+const VALIDITY = 0.85;
+
 export interface CheckerOptions {
+  readonly incidents: Incidents;
   readonly history: History;
   readonly plan: Plan;
   readonly now: () => number;
@@ -24,6 +31,7 @@ interface Steal {
 /** Checks the guarantees while locks are acquired, used and extended. */
 export class Checker {
   readonly #history: History;
+  readonly #incidents: Incidents;
   readonly #plan: Plan;
   readonly #now: () => number;
   readonly #awakeForMs: (holder: Holder) => number;
@@ -31,7 +39,8 @@ export class Checker {
   readonly #holders = new Map<string, Holder[]>();
   readonly #resources = new Map<string, FencedResource>();
 
-  constructor({history, plan, now, awakeForMs}: CheckerOptions) {
+  constructor({history, incidents, plan, now, awakeForMs}: CheckerOptions) {
+    this.#incidents = incidents;
     this.#history = history;
     this.#plan = plan;
     this.#now = now;
@@ -52,36 +61,56 @@ export class Checker {
   acquired(holder: Holder): void {
     const all = this.#holdersOf(holder.resource);
     if (this.#plan.permits > 0) {
-      if (this.#plan.kind === 'kept') this.#checkPermits(holder, all);
+      if (!this.#incidents.mayHaveLost(holder)) this.#checkPermits(holder, all);
       all.push(holder);
       return;
     }
     // Those who share a lock hold it together, and may have the same fencing token.
     const others = all.filter((other) => !(holder.isShared && other.isShared));
     this.#checkFence(holder, others);
-    if (this.#plan.kind === 'kept') this.#checkAlone(holder, others);
+    // A lock that is handed over within a process can be lost already.
+    if (!this.#incidents.mayHaveLost(holder)) this.#checkAlone(holder, others);
     all.push(holder);
   }
 
   /** Writes as a holder whose `isHeld` is true at this moment. */
   write(holder: Holder): void {
     const isWritten = this.#resource(holder.resource).write(holder.fence);
-    if (isWritten || this.#plan.kind !== 'kept' || this.#mayBeStolen(holder)) return;
+    if (isWritten || this.#mayBeGone(holder)) return;
     this.#history.violate(`${holder.name} held ${holder.resource}, but its write was rejected`);
   }
 
-  /** Checks an extension that was requested at `sentAt`. */
-  extended(holder: Holder, sentAt: number): void {
+  /** Checks an extension or a release that was requested at `sentAt`, and has found the lock. */
+  confirmed(holder: Holder, how: 'extended' | 'released', sentAt: number): void {
+    const {isCalm, isUnordered, kind} = this.#plan;
     // A late request of the acquisition can acquire a lock again that was deleted.
-    if (!this.#plan.isCalm || this.#plan.isUnordered) return;
+    if (kind !== 'recovering' && (!isCalm || isUnordered)) return;
     for (const other of this.#holdersOf(holder.resource)) {
-      if (holder.isShared && other.isShared) continue;
+      if (this.#plan.permits > 0 || (holder.isShared && other.isShared)) continue;
+      // A further takeover can have wiped out all signs of the other holder.
+      if (this.#incidents.hasLostDataSince(other.sentAt)) continue;
       if (other.acquiredAt < sentAt && other.fence > holder.fence) {
-        this.#history.violate(
-          `${holder.name} is extended, but ${other.name} has acquired the lock`,
-        );
+        this.#history.violate(`${holder.name} is ${how}, but ${other.name} has acquired the lock`);
       }
     }
+  }
+
+  /** Checks that a holder has lost its lock for a reason, and not only because of a takeover. */
+  lost(holder: Holder, {message}: Error): void {
+    if (this.#mayBeGone(holder)) return;
+    const {machine, name, sentAt} = holder;
+    const now = this.#now();
+    const validFrom = now - VALIDITY * this.#plan.ttlMs;
+    // A release that arrives twice, or too late for the lease, can report a loss.
+    const mayBeDenied =
+      holder.isReleased &&
+      (this.#plan.duplicateRate > 0 || this.#incidents.wasSilentSince(machine, sentAt));
+    const mayExpire =
+      !holder.isKeptAlive ||
+      this.#incidents.wasSuspendedSince(machine, validFrom) ||
+      !this.#incidents.couldRenew(machine, validFrom, now);
+    const isWrong = message.includes(LOSS.notOwned) ? !mayBeDenied : !mayExpire;
+    if (isWrong) this.#history.violate(`${name} has lost its lock without a reason: ${message}`);
   }
 
   /** The number of locks that were acquired. */
@@ -105,7 +134,9 @@ export class Checker {
   }
 
   #checkPermits(holder: Holder, others: readonly Holder[]): void {
-    const held = others.filter((other) => other.isHeld);
+    const held = others.filter(
+      (other) => (other.isHeld || this.#isUnaware(other)) && !this.#incidents.mayHaveLost(other),
+    );
     const count = held.reduce((sum, {weight}) => sum + weight, holder.weight);
     if (count <= this.#plan.permits) return;
     const names = held.map(({name}) => name).join(', ');
@@ -114,15 +145,24 @@ export class Checker {
 
   #checkAlone(holder: Holder, others: readonly Holder[]): void {
     for (const other of others) {
-      if (this.#mayBeStolen(other)) continue;
+      if (!other.isNotNotified || this.#mayBeGone(other)) continue;
       if (other.isHeld) {
         this.#history.violate(`${holder.name} holds ${holder.resource} while ${other.name} does`);
-      } else if (other.isNotNotified && this.#awakeForMs(other) > AWAKE_MS) {
+      } else if (this.#isUnaware(other)) {
         this.#history.violate(
           `${holder.name} acquired the lock before ${other.name} was notified of the loss`,
         );
       }
     }
+  }
+
+  /** Whether a holder still works, although its process has had the time to tell it of a loss. */
+  #isUnaware(holder: Holder): boolean {
+    return holder.isNotNotified && this.#awakeForMs(holder) > AWAKE_MS;
+  }
+
+  #mayBeGone(holder: Holder): boolean {
+    return this.#mayBeStolen(holder) || this.#incidents.mayHaveLost(holder);
   }
 
   /** Whether a holder may have lost its lock to somebody who has stolen it, and not know that yet. */

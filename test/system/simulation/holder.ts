@@ -14,6 +14,9 @@ export interface HolderFacts {
   /** When its first request was sent. */
   readonly sentAt: number;
   readonly now: number;
+  readonly isKeptAlive: boolean;
+  /** The longest TTL that its lease has had so far, also for earlier callers of its process. */
+  readonly longestTtlMs: number;
 }
 
 /** A holder of a lock, as it sees itself on its own clock. */
@@ -25,8 +28,11 @@ export class Holder {
   readonly machine: Machine;
   readonly sentAt: number;
   readonly acquiredAt: number;
+  readonly isKeptAlive: boolean;
   readonly lock: Lock;
   readonly #clock: Clock;
+  #longestTtlMs: number;
+  #isReleased = false;
   #deadline = -Infinity;
   #hasEnded = false;
   #isNotified = false;
@@ -39,6 +45,8 @@ export class Holder {
     this.machine = facts.machine;
     this.sentAt = facts.sentAt;
     this.acquiredAt = now;
+    this.isKeptAlive = facts.isKeptAlive;
+    this.#longestTtlMs = facts.longestTtlMs;
     this.lock = lock;
     this.#clock = new Clock(facts.machine.clocks);
     this.#update();
@@ -50,6 +58,7 @@ export class Holder {
     const extend = lock.extend.bind(lock);
     Object.defineProperty(lock, 'extend', {
       value: async (ttlMs?: number) => {
+        this.#longestTtlMs = Math.max(this.#longestTtlMs, ttlMs ?? 0);
         try {
           await extend(ttlMs);
         } finally {
@@ -63,6 +72,14 @@ export class Holder {
     return this.lock.fence;
   }
 
+  get longestTtlMs(): number {
+    return this.#longestTtlMs;
+  }
+
+  get isReleased(): boolean {
+    return this.#isReleased;
+  }
+
   /** Whether `lock.isHeld` would be true now. Reading it would report the loss. */
   get isHeld(): boolean {
     return !this.#hasEnded && this.#clock.now() < this.#deadline;
@@ -73,9 +90,11 @@ export class Holder {
     return !this.#hasEnded && !this.#isNotified;
   }
 
-  async release(): Promise<void> {
+  /** Resolves to whether the lock was held to the end. */
+  release(): Promise<boolean> {
     this.#hasEnded = true;
-    await this.lock.release();
+    this.#isReleased = true;
+    return this.lock.release();
   }
 
   /** Reads the lock. Must run in the process of the holder. */
