@@ -80,19 +80,23 @@ export class Checker {
     this.#history.violate(`${holder.name} held ${holder.resource}, but its write was rejected`);
   }
 
-  /** Checks an extension or a release that was requested at `sentAt`, and has found the lock. */
-  confirmed(holder: Holder, how: 'extended' | 'released', sentAt: number): void {
-    const {isCalm, isUnordered, kind} = this.#plan;
-    // A late request of the acquisition can acquire a lock again that was deleted.
-    if (kind !== 'recovering' && (!isCalm || isUnordered)) return;
-    for (const other of this.#holdersOf(holder.resource)) {
-      if (this.#plan.permits > 0 || (holder.isShared && other.isShared)) continue;
-      // A further takeover can have wiped out all signs of the other holder.
-      if (this.#incidents.hasLostDataSince(other.sentAt)) continue;
-      if (other.acquiredAt < sentAt && other.fence > holder.fence) {
-        this.#history.violate(`${holder.name} is ${how}, but ${other.name} has acquired the lock`);
-      }
-    }
+  /** Checks an extension that was requested at `sentAt`. */
+  extended(holder: Holder, sentAt: number): void {
+    this.#checkNoSuccessor(holder, 'is extended', ({acquiredAt}) => acquiredAt < sentAt);
+  }
+
+  /** Checks a release that was requested at `sentAt`, and says that the lock was held to the end. */
+  released(holder: Holder, sentAt: number): void {
+    // A hand-over does not ask Redis, and a repeated release cannot tell who has removed the lock.
+    if (sentAt === this.#now() || this.#incidents.wasSilentSince(holder.machine, sentAt)) return;
+    this.#checkNoSuccessor(holder, 'is released', ({acquiredAt}) => acquiredAt < sentAt);
+  }
+
+  /** Checks a holder whose `isHeld` is true. Its next renewal must have told it of a later holder. */
+  stillHolds(holder: Holder): void {
+    this.#checkNoSuccessor(holder, 'is held', ({acquiredAt}) =>
+      this.#incidents.couldRenew(holder.machine, acquiredAt, this.#now()),
+    );
   }
 
   /** Checks that a holder has lost its lock for a reason, and not only because of a takeover. */
@@ -153,6 +157,19 @@ export class Checker {
           `${holder.name} acquired the lock before ${other.name} was notified of the loss`,
         );
       }
+    }
+  }
+
+  /** Checks that no later holder has had the lock of whom this holder must know by now. */
+  #checkNoSuccessor(holder: Holder, what: string, mustKnowOf: (other: Holder) => boolean): void {
+    const {isCalm, isUnordered, kind, permits} = this.#plan;
+    // A late request of the acquisition can acquire a lock again that was deleted.
+    if (permits > 0 || (kind !== 'recovering' && (!isCalm || isUnordered))) return;
+    for (const other of this.#holdersOf(holder.resource)) {
+      if (other.fence <= holder.fence || (holder.isShared && other.isShared)) continue;
+      // A further takeover can have wiped out all signs of the other holder.
+      if (!mustKnowOf(other) || this.#incidents.hasLostDataSince(other.sentAt)) continue;
+      this.#history.violate(`${holder.name} ${what}, but ${other.name} has acquired the lock`);
     }
   }
 

@@ -2,12 +2,14 @@ import {register} from 'node:module';
 import {parentPort, workerData} from 'node:worker_threads';
 
 import {treatUnexpectedAsUnhandled} from '../../support/unhandled-rejections.js';
+import {hideOwnWarnings} from '../../support/warning.js';
 import {CONTROLS, MUTATIONS} from './mutations.js';
 import {planOf} from './plan.js';
 import type {WorkerTask, Report} from './simulate-seeds.js';
 
 // It runs in a worker thread, because a run replaces the clocks and timers of its thread.
 Error.stackTraceLimit = 0;
+hideOwnWarnings();
 treatUnexpectedAsUnhandled();
 const {from, step, to, mutation = '', otherVersion, stopsAtFailure} = workerData as WorkerTask;
 
