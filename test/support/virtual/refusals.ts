@@ -63,8 +63,8 @@ const luaSetOf = (names: readonly string[]): string =>
   `{${names.map((name) => `${name} = true`).join(', ')}}`;
 
 /**
- * Returns a script that does the same as `script`, except that its writes are refused. The addition
- * has no line break, so that errors name the right line of the script.
+ * Returns a script that does the same as `script`, except that its writes are refused, and that a
+ * replica says what it is. The addition has no line break, so that errors name the right line.
  */
 export function withRefusedWrites(script: string, refusal: Refusal): string {
   const addition = `
@@ -82,8 +82,13 @@ export function withRefusedWrites(script: string, refusal: Refusal): string {
           if refusal then error(refusal) end
           return real.call(command, ...)
         end,
-        pcall = function(command, ...) return refusalOf(command) or real.pcall(command, ...) end,
-      }, {__index = real})
+        pcall = function(command, ...)
+          if ${refusal === REPLICA} and command == 'INFO' then
+            return (real.pcall(command, ...):gsub('role:master', 'role:slave'))
+          end
+          return refusalOf(command) or real.pcall(command, ...)
+        end,
+      }, {__index = real, __tostring = function() return tostring(real) end})
     end)(redis);`;
   return addition.replaceAll(/\s+/g, ' ') + script;
 }

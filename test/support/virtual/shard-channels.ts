@@ -17,7 +17,7 @@ export function withShardCommands(script: string, serverId: string): string {
           if command == 'CLUSTER' then return '${serverId}' end
           return real.pcall(command == 'SPUBLISH' and 'PUBLISH' or command, ...)
         end,
-      }, {__index = real})
+      }, {__index = real, __tostring = function() return tostring(real) end})
     end)(redis);`;
   return addition.replaceAll(/\s+/g, ' ') + script;
 }

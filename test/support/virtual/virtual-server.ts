@@ -1,6 +1,6 @@
 import {createHash} from 'node:crypto';
 
-import {Machine, MemoryRedis, type VirtualClock} from 'holdfast/testing';
+import {Machine, MemoryRedis, type MemoryRestartOptions, type VirtualClock} from 'holdfast/testing';
 
 import type {Range} from './numbers.js';
 import {isRefused, isWrite, REPLICA, withRefusedWrites, type Refusal} from './refusals.js';
@@ -69,7 +69,7 @@ export class VirtualServer {
     return this.#peers.size;
   }
 
-  /** Ends the process of the server: connections break, and new ones are refused. */
+  /** Makes the server unreachable: connections break, and new ones are refused. */
   stop(): void {
     this.#isListening = false;
     this.#backlog &&= [];
@@ -77,9 +77,23 @@ export class VirtualServer {
     this.resetConnections();
   }
 
-  /** Starts the server again, with its data but without its scripts. */
+  /** Lets the same master serve again, without its scripts. No locker pauses for that. */
   start(): void {
     this.#isListening = true;
+  }
+
+  /** Replaces the master by a new process, which has only the data that you pass. */
+  restart(options: MemoryRestartOptions = {}): void {
+    this.stop();
+    this.memory.restart(options);
+    this.start();
+  }
+
+  /** Replaces the master by a promoted replica, which has only the data that you pass. */
+  promoteReplica(options: MemoryRestartOptions = {}): void {
+    this.stop();
+    this.memory.failOver(options);
+    this.start();
   }
 
   /** Suspends the server. Its machine still accepts connections and commands. */
@@ -109,7 +123,8 @@ export class VirtualServer {
 
   /**
    * Lets another master take over behind the same address, with the same data. New connections lead
-   * to that master. The present ones stay on the former master, which is a replica from now on.
+   * to that master. The present ones stay on the former master, which is a replica from now on. The
+   * new master keeps the ID of the former one, so that no pause hides how a client finds it.
    */
   failOver(): void {
     for (const peer of this.#peers) this.#onFormerMaster.add(peer);

@@ -1,6 +1,8 @@
 import type {Entry} from './entry.js';
 import type {Model} from './model.js';
 
+const MAX_GRACE_MS = 1000;
+
 /** Checks that no call waits for longer than its deadline, whatever goes wrong. */
 export class Deadlines {
   readonly #model: Model;
@@ -16,10 +18,13 @@ export class Deadlines {
     if (this.#judged.has(entry) || entry.wasKilled) return;
     this.#judged.add(entry);
 
-    const {troubles, surroundings} = this.#model;
+    const {troubles, takeovers, surroundings} = this.#model;
     const {deadlineMs} = entry.plan;
     const ms = this.#model.now() - entry.startedAt - troubles.pausedMs(entry);
-    if (ms <= deadlineMs + surroundings.slackMs || surroundings.hasLagged()) return;
+    // A process that has just been blocked postpones a deadline, which only a pause makes it reach.
+    const mayBePostponed = troubles.wasPaused(entry) && takeovers.mayHaveHeldUp(entry);
+    const graceMs = mayBePostponed ? Math.min(deadlineMs, MAX_GRACE_MS) : 0;
+    if (ms <= deadlineMs + graceMs + surroundings.slackMs || surroundings.hasLagged()) return;
     const text = `has waited for ${ms.toFixed(1)} ms, and its deadline is ${deadlineMs} ms`;
     this.#model.violate('deadline', `${entry.name} ${text}`);
   }

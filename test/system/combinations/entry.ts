@@ -16,6 +16,8 @@ export interface Plan {
   readonly step: Step;
   /** What it wants to hold. */
   readonly claim: Claim | undefined;
+  /** The TTL for which it waits after a takeover; 0 if it does not. */
+  readonly pausesForMs: number;
   /** The names of the locks that it takes from their holders. */
   readonly takesFrom: readonly string[];
   /** How long it may wait before it fails. */

@@ -1,3 +1,5 @@
+import {LOSS} from '#internal/lock/loss-reasons.js';
+
 import type {Claim} from './calls/call.js';
 import type {Entry, Held} from './entry.js';
 import type {Model} from './model.js';
@@ -7,6 +9,8 @@ const UNUSED_MS = 450;
 
 // A locker subscribes to notifications when it has held a lock for some time.
 const SUBSCRIBED_AFTER_MS = 150;
+
+const BRIEF_MS = 100;
 
 /** Judges who holds locks and permits, and who does not get them. */
 export class Holders {
@@ -30,6 +34,9 @@ export class Holders {
       const left = `${remainingMs.toFixed(0)} ms remain`;
       this.#model.violate('options', `${entry.name} has a TTL of ${ttlMs} ms, and ${left}`);
     }
+    this.#checkPause(entry, lock);
+    // A lock that is handed over within a process, or whose grant is read late, can be lost already.
+    if (this.#model.takeovers.mayHaveLost(entry)) return;
     for (const name of claim.names) {
       this.#checkExclusion(entry, claim, name);
       this.#checkFence(entry, claim, lock, name);
@@ -68,6 +75,15 @@ export class Holders {
     this.abandoned(entry);
   }
 
+  /** The call of a holder has ended. Its release must not report a loss without a reason. */
+  ended(entry: Entry): void {
+    const {lock, wasLost, heldUntil} = entry;
+    if (lock === undefined || wasLost || heldUntil === Infinity || entry.wasKilled) return;
+    const reason = String(lock.signal?.reason);
+    if (!reason.includes(LOSS.notOwned) || this.#mayHaveEnded(entry)) return;
+    this.#model.violate('loss', `${entry.name} was told of a loss at its release: ${reason}`);
+  }
+
   /** Nobody releases the lock, or what was requested. */
   abandoned(entry: Entry): void {
     entry.freeFrom = this.#model.now() + entry.maxKeysMs + 50;
@@ -89,12 +105,15 @@ export class Holders {
   /** Whether the lease can have ended for another reason than a locker that closes. */
   #mayHaveEnded(entry: Entry): boolean {
     const {maxHoldMs = Infinity, ttlMs = 0, keepAlive} = entry.claim?.terms ?? {};
+    const {troubles, takeovers} = this.#model;
     const heldMs = this.#model.now() - entry.heldFrom;
     return (
       heldMs >= maxHoldMs - 1 ||
       (keepAlive === false && heldMs > 0.7 * ttlMs) ||
       this.#model.isTaken(entry) ||
-      this.#model.troubles.disturbed(entry) ||
+      troubles.disturbedOtherwise(entry) ||
+      takeovers.mayHaveOutlasted(entry, ttlMs) ||
+      takeovers.mayHaveLost(entry) ||
       this.#model.surroundings.hasLagged()
     );
   }
@@ -104,6 +123,8 @@ export class Holders {
     const {troubles, surroundings} = this.#model;
     const now = this.#model.now();
     if (closedUntil <= now || claim === undefined) return false;
+    // No holder stands behind such a lock.
+    if (this.#model.takeovers.hasLostDataSince(startedAt)) return false;
     const {holdAtLeastMs = 0, ttlMs} = claim.terms;
     if (holdAtLeastMs < ttlMs || now < heldFrom + 0.7 * ttlMs) return true;
     // The lock outlives its TTL only if the release has arrived.
@@ -151,9 +172,29 @@ export class Holders {
     for (const entry of this.#model.entries) {
       if (entry.claim === undefined) continue;
       if (entry.outcome !== 'busy' && entry.outcome !== 'timeout') continue;
+      this.#checkBusyInPause(entry);
       if (wasRefusedAtOnce(entry)) this.#checkBusy(entry, entry.claim);
       else this.#checkUnused(entry, entry.claim);
     }
+  }
+
+  /** Only the lease of an earlier caller of the same process gets around a pause. */
+  #checkPause(entry: Entry, {token}: Held): void {
+    const {entries, takeovers} = this.#model;
+    if (!takeovers.isPausedUntil(entry, entry.heldFrom)) return;
+    if (entries.some((other) => other !== entry && other.lock?.token === token)) return;
+    this.#model.violate('pause', `${entry.name} has got its lock during a pause`);
+  }
+
+  /** A rival that a pause keeps out too is no reason to tell a caller that the lock is busy. */
+  #checkBusyInPause(entry: Entry): void {
+    const {takeovers, troubles} = this.#model;
+    const isPaused = (each: Entry): boolean => takeovers.isPausedUntil(each, entry.endedAt);
+    // A caller with little time can give up before it has heard of the pause.
+    const isBrief = entry.plan.waitsMs > 0 && entry.plan.waitsMs < BRIEF_MS;
+    if (isBrief || troubles.disturbedOtherwise(entry)) return;
+    if (![entry, ...this.#rivals(entry)].every(isPaused)) return;
+    this.#model.violate('pause', `${entry.name} was told during a pause that its lock is busy`);
   }
 
   #checkExclusion(
@@ -168,6 +209,7 @@ export class Holders {
         entry.rivalry(other).includes(name) &&
         (other.isHolding(now) || this.#staysClosed(other) || this.#isKeptForBlock(other)) &&
         !this.#model.isTaken(other) &&
+        !this.#model.takeovers.mayHaveLost(other) &&
         // Who gets a permit at the same time may have got it later, although the reply has come before.
         (isVaried !== true || other.heldFrom < entry.startedAt),
     );
@@ -188,6 +230,7 @@ export class Holders {
         continue;
       const isTogether = mode === 'reader' && claim.mode === 'reader';
       if (fence > earlier || (isTogether && fence === earlier)) continue;
+      if (this.#model.takeovers.mayCountAnew(entry, other)) continue;
       this.#model.violate('fence', `${entry.name} has ${fence} after ${earlier} of ${other.name}`);
     }
   }
@@ -244,7 +287,8 @@ export class Holders {
     const isWriterFirst = rivals.some(({heldFrom, startedAt}) => heldFrom - startedAt > 20);
     if (mode === 'reader' && isWriterFirst) return;
     const mostMs = UNUSED_MS + this.#model.surroundings.slackMs;
-    let from = entry.startedAt;
+    const pauseEnds = [entry, ...rivals].map((each) => this.#model.takeovers.mayPauseUntil(each));
+    let from = Math.max(entry.startedAt, ...pauseEnds);
     const check = (until: number): void => {
       if (until - from <= mostMs) return;
       const times = `${from.toFixed(1)} to ${until.toFixed(1)} ms`;

@@ -4,6 +4,7 @@ import {MemoryRedis, type Link, type Machine, type VirtualClock} from 'holdfast/
 import {at} from '../../support/nodes.js';
 import {Service} from './service.js';
 import type {Connected, VirtualNodes} from './virtual-nodes.js';
+import type {Master} from './world.js';
 
 const NETWORK = {delayMs: [0.1, 2]} as const;
 
@@ -41,6 +42,16 @@ export class LinkedNodes implements VirtualNodes {
     return {clients, service, faultsOf};
   }
 
+  masterOf(server: number): Master {
+    const node = at(this.#nodes, server);
+    return {
+      snapshot: () => node.snapshot(),
+      stop: () => node.kill(),
+      restart: (options) => node.restart(options),
+      promoteReplica: (options) => node.failOver(options),
+    };
+  }
+
   send(command: string, args: string[]): Promise<unknown[]> {
     return Promise.all(this.#nodes.map((node) => node.send(command, args)));
   }
@@ -57,7 +68,6 @@ function faultsOfLinks(
   const onLinks = (change: (link: Link) => void) => (): void => links.forEach(change);
   return {
     'a node hangs': [() => server.pause(), () => server.resume()],
-    'a node restarts': [() => server.kill(), () => server.restart({keepData: true})],
     'a connection breaks': [onLinks((link) => link.cut()), onLinks((link) => link.mend())],
     'replies are lost': [
       onLinks((link) => {

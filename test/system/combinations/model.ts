@@ -1,4 +1,4 @@
-import type {Outcome} from './calls/call.js';
+import {lockerTimeoutMsOf, type Outcome, type Setting} from './calls/call.js';
 import {Closes} from './closes.js';
 import {Deadlines} from './deadlines.js';
 import {Entry, type Held, type Plan} from './entry.js';
@@ -7,11 +7,13 @@ import {Looks} from './looks.js';
 import type {Rule, Violation} from './rules.js';
 import {Runs} from './runs.js';
 import {Starts} from './starts.js';
+import {Takeovers} from './takeovers.js';
 import {Ticks} from './ticks.js';
 import {Troubles} from './troubles.js';
+import type {World} from './world.js';
 
 /** What the model knows of its surroundings. */
-export interface Surroundings {
+export interface Surroundings extends Pick<World, 'serversOf' | 'meetingsOf'> {
   now(): number;
   /** How much longer than allowed anything may take. */
   readonly slackMs: number;
@@ -24,9 +26,13 @@ export interface Surroundings {
 // How long it can take to find out that a node does not reply.
 const OUTAGE_MS = 1000;
 
+// How much before its deadline a call may give up.
+const EARLY_MS = 50;
+
 /** Says what may happen in a program. It is told of every call, and records what breaks a rule. */
 export class Model {
   readonly surroundings: Surroundings;
+  readonly setting: Setting;
   readonly entries: Entry[] = [];
   readonly violations: Violation[] = [];
   readonly runs: Runs = new Runs(this);
@@ -36,9 +42,11 @@ export class Model {
   readonly deadlines: Deadlines = new Deadlines(this);
   readonly looks: Looks = new Looks(this);
   readonly troubles: Troubles = new Troubles(() => this.now());
+  readonly takeovers: Takeovers = new Takeovers(this);
   readonly closes: Closes = new Closes(() => this.now());
 
-  constructor(surroundings: Surroundings) {
+  constructor(surroundings: Surroundings, setting: Setting) {
+    this.setting = setting;
     this.surroundings = surroundings;
   }
 
@@ -108,14 +116,25 @@ export class Model {
   end(entry: Entry, outcome: Outcome): void {
     const now = this.now();
     entry.endedAt = now;
+    this.#holders.ended(entry);
     if (entry.outcome !== 'pending') return;
     entry.outcome = outcome;
     this.deadlines.waitEnds(entry);
     const ms = now - entry.startedAt - entry.workedMs;
     const {slackMs} = this.surroundings;
-    if (ms > entry.plan.waitsMs + slackMs && !this.troubles.disturbed(entry)) {
+    const mayBeLate = this.troubles.disturbed(entry) || this.takeovers.mayHaveHeldUp(entry);
+    if (ms > entry.plan.waitsMs + slackMs && !mayBeLate) {
       this.violate('timeout', `${entry.name} has ended after ${ms.toFixed(1)} ms`);
     }
+  }
+
+  /** Whether a call may give up now because of a pause, which it does only at its deadline. */
+  mayGiveUpForPause(entry: Entry, error: unknown): boolean {
+    const {plan, startedAt} = entry;
+    const waitedMs = this.now() - startedAt;
+    const isAtDeadline = waitedMs >= (plan.waitsMs || lockerTimeoutMsOf(this.setting)) - EARLY_MS;
+    const namesPause = /\bRECOVERING\b/.test(String(error));
+    return isAtDeadline && namesPause && this.takeovers.mayHaveHeldUp(entry, this.now() - EARLY_MS);
   }
 
   /** The process of some callers is paused. Returns a function for the end of the pause. */

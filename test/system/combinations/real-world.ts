@@ -128,6 +128,14 @@ class RealWorld implements World {
     return [...this.#direct.keys()];
   }
 
+  meetingsOf(): [] {
+    return [];
+  }
+
+  masterOf(): never {
+    return this.inject();
+  }
+
   inject(): never {
     throw new Error('Real servers and processes have no faults here');
   }

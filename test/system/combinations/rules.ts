@@ -8,6 +8,8 @@ export type Rule =
   | 'fence'
   /** A lock is kept until its caller ends it. */
   | 'loss'
+  /** After a takeover, a call gets no lock during its pause, and is not told that the lock is busy. */
+  | 'pause'
   /** A holder learns that its lock was taken from it. */
   | 'theft'
   /** A holder does not keep its lock for longer than `close` or `resignGraceMs` allows. */

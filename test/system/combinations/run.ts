@@ -45,7 +45,7 @@ const MAY_STAY =
 
 /** Runs a program in a world of its own, and judges it. */
 export async function run(program: Program, world: World): Promise<Result> {
-  const model = new Model(world);
+  const model = new Model(world, program);
   const onRejection = (error: unknown): void => {
     model.violate('rejection', `nobody has handled ${String(error)}`);
   };
@@ -77,6 +77,8 @@ interface Planned {
   readonly me: Participant;
 }
 
+const isFault = ({step}: Planned): boolean => step.call === 'fault' || step.call === 'takeover';
+
 /** Makes the calls of a program, and tells the model of them. */
 class Run {
   readonly #program: Program;
@@ -94,7 +96,7 @@ class Run {
     if (this.#program.client !== 'plain') await this.#world.sleep(LOGIN_MS);
     const {participants} = this.#world;
     const all = this.#program.steps.map((step, id) => ({id, step, me: at(participants, step.by)}));
-    const calls = all.filter(({step}) => step.call !== 'fault');
+    const calls = all.filter((each) => !isFault(each));
     const processes = new Map(participants.map((each) => [each.process, each]));
     const running = [...processes].map(([process, {run: within, sleep}]) =>
       within(() =>
@@ -108,12 +110,7 @@ class Run {
     );
     const sleep = (ms: number): Promise<void> => this.#world.sleep(ms);
     // A process that is paused could not continue itself.
-    running.push(
-      this.#follow(
-        all.filter(({step}) => step.call === 'fault'),
-        sleep,
-      ),
-    );
+    running.push(this.#follow(all.filter(isFault), sleep));
     await Promise.all(running);
     await sleep(LAST_MESSAGES_MS);
   }
@@ -182,7 +179,11 @@ class Run {
     const isBrief = entry.plan.waitsMs > 0 && entry.plan.waitsMs < briefMs;
     const isOutage =
       error instanceof QuorumError || error instanceof NodeError || isOfClient(entry, error);
-    const mayFail = isBrief || this.#world.hasLagged() || this.#model.troubles.disturbed(entry);
+    const mayFail =
+      isBrief ||
+      this.#world.hasLagged() ||
+      this.#model.troubles.disturbed(entry) ||
+      this.#model.mayGiveUpForPause(entry, error);
     if (isExpected || (isOutage && mayFail)) return 'aborted';
     const rule = isOutage ? 'outage' : 'error';
     this.#model.violate(rule, `${entry.name} has thrown ${String(error)}`);
@@ -238,7 +239,9 @@ function expiryOf(entry: Entry, world: World, model: Model): number {
     ({hasEnded}, locker) =>
       (isHandedOn || locker === entry.plan.step.by) && (hasEnded() || model.closes.has(locker)),
   );
-  const orphanedUntil = isStopped ? model.now() + entry.maxKeysMs : -Infinity;
+  // Old data brings a lock back that has been released.
+  const mayBeBack = model.takeovers.hasLostDataSince(entry.startedAt);
+  const orphanedUntil = isStopped || mayBeBack ? model.now() + entry.maxKeysMs : -Infinity;
   // The lock stays closed for the rest of `holdAtLeastMs`, counted from when the release arrives.
   const closedUntil = model.now() + (entry.claim?.terms.holdAtLeastMs ?? 0);
   return Math.max(orphanedUntil, closedUntil, entry.closedUntil, entry.freeFrom);

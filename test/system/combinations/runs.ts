@@ -77,7 +77,12 @@ export class Runs {
   #checkAgain(run: Run, before: Run): void {
     // A locker that closes takes the lock from work that goes on.
     // Both may have lost their lock.
-    if (this.#model.troubles.disturbed(before.entry)) return;
+    const {troubles, takeovers} = this.#model;
+    const mayBeLost =
+      troubles.disturbedOtherwise(before.entry) ||
+      takeovers.mayHaveOutlasted(before.entry, before.ttlMs) ||
+      !takeovers.waitsOutLease(run.entry, before.entry.startedAt, before.ttlMs);
+    if (mayBeLost) return;
     if (before.entry.isClosed || before.endedAt === Infinity) return;
     const {entry, name, from} = run;
     // The lock was granted a moment before the work began.
@@ -86,6 +91,8 @@ export class Runs {
       this.#model.violate('once', `${entry.name} runs ${name} while ${before.entry.name} does`);
     }
     if (!before.hasResult || lostAt <= before.endedAt) return;
+    // No holder stands behind a result.
+    if (troubles.disturbed(before.entry) || takeovers.hasLostDataSince(before.from)) return;
     const keptUntil = before.endedAt + Math.max(0, before.keepMs - ON_ITS_WAY_MS);
     // While Redis does not reply, the result can expire.
     const askedAt = this.#model.troubles.disturbed(entry) ? from : entry.startedAt;

@@ -46,7 +46,7 @@ const OPTIONAL = [
 const SIMPLER = {holdMs: 0, how: 'tryAcquire', take: 1, workMs: 0};
 
 /** Returns the changes that could make a call simpler. */
-function changesOf({args}: Step): Change[] {
+function changesOf({call, args}: Step): Change[] {
   const changes: Change[] = [(step) => ({...step, at: 0}), (step) => ({...step, by: 0})];
   const changeArgs = (change: (args: Record<string, unknown>) => object): void => {
     changes.push((step) => ({...step, args: {...change({...step.args})}}) as Step);
@@ -59,7 +59,7 @@ function changesOf({args}: Step): Change[] {
     changeArgs((given) => ({...given, options: without(given['options'] as object, name)}));
   }
   for (const [name, value] of Object.entries(SIMPLER)) {
-    if (name in args) changeArgs((given) => ({...given, [name]: value}));
+    if (name in args && call !== 'takeover') changeArgs((given) => ({...given, [name]: value}));
   }
   return changes;
 }

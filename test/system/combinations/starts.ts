@@ -48,7 +48,12 @@ export class Starts {
         other.limit === limit &&
         other.entry.outcome === 'started' &&
         other.entry.endedAt <= at &&
-        other.entry.endedAt > at - windowMs,
+        other.entry.endedAt > at - windowMs &&
+        // A new master can have forgotten the start, or the reservation of a start time.
+        (other.entry === entry ||
+          !this.#model.takeovers.hasLostDataSince(
+            Math.min(other.entry.startedAt, entry.startedAt),
+          )),
     );
     const cost = started.reduce((sum, {settled}) => sum + settled, 0);
     if (cost <= limit.limit) return;

@@ -28,7 +28,11 @@ export class Ticks {
   }
 
   began(tick: Tick): void {
-    const earlier = this.#runs.find((run) => takesWindow(run, tick));
+    const earlier = this.#runs.find(
+      // No holder stands behind the record of a run.
+      (run) =>
+        takesWindow(run, tick) && !this.#model.takeovers.hasLostDataSince(run.entry.startedAt),
+    );
     if (earlier !== undefined) {
       this.#model.violate('job', `${tick.entry.name} runs in the window of ${earlier.entry.name}`);
     }

@@ -7,8 +7,12 @@ interface Trouble {
   /** The node that fails or cannot be reached; undefined if a process is paused. */
   readonly node: number | undefined;
   /** Whether the node serves every request, only later. */
-  readonly isSlow: boolean;
+  readonly isSlow?: boolean;
+  /** Set if the master is replaced: the time from which its successor may lack writes. */
+  readonly dataFrom?: number;
 }
+
+type Span = Pick<Entry, 'startedAt' | 'endedAt'>;
 
 // How long after the end of a fault requests may still fail.
 const GRACE_MS = 2000;
@@ -29,8 +33,8 @@ export class Troubles {
   }
 
   /** Something goes wrong. Returns a function for its end. */
-  begin(node: number | undefined, {isSlow}: Pick<Trouble, 'isSlow'>): () => void {
-    const trouble = {from: this.#now(), until: Infinity, node, isSlow};
+  begin(node: number | undefined, kind: Pick<Trouble, 'isSlow' | 'dataFrom'>): () => void {
+    const trouble = {from: this.#now(), until: Infinity, node, ...kind};
     this.#all.push(trouble);
     return () => {
       trouble.until = this.#now();
@@ -69,8 +73,35 @@ export class Troubles {
   }
 
   /** Whether a fault has disturbed a call until now, or until its end. */
-  disturbed({startedAt, endedAt}: Pick<Entry, 'startedAt' | 'endedAt'>): boolean {
+  disturbed(span: Span): boolean {
+    return this.#during(span).length > 0;
+  }
+
+  /** Like `disturbed`, for the faults that are no takeover. */
+  disturbedOtherwise(span: Span): boolean {
+    return this.#during(span).some(({dataFrom}) => dataFrom === undefined);
+  }
+
+  isBeingReplaced(server: number): boolean {
+    return this.#all.some(
+      ({node, dataFrom, until}) => node === server && dataFrom !== undefined && until === Infinity,
+    );
+  }
+
+  /** Returns for how long no master has served in each takeover since a time. */
+  downtimesSince(time: number): readonly number[] {
+    const takeovers = this.#all.filter(
+      ({dataFrom, until}) => dataFrom !== undefined && until >= time,
+    );
+    // Servers that fail at the same time count once.
+    const times = new Map(takeovers.map(({from, until}) => [`${from} ${until}`, {from, until}]));
+    return [...times.values()].map(({from, until}) => Math.min(until, this.#now()) - from);
+  }
+
+  #during({startedAt, endedAt}: Span): readonly Trouble[] {
     const end = Math.min(endedAt, this.#now());
-    return this.#all.some(({from, until}) => from <= end && until + GRACE_MS >= startedAt);
+    return this.#all.filter(
+      ({from, until, dataFrom = from}) => dataFrom <= end && until + GRACE_MS >= startedAt,
+    );
   }
 }

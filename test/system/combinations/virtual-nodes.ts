@@ -2,7 +2,7 @@ import type {RedisClient} from 'holdfast';
 import type {Machine} from 'holdfast/testing';
 
 import type {Service} from './service.js';
-import type {NodeFault} from './world.js';
+import type {Master, NodeFault} from './world.js';
 
 /** How a fault begins, and how it ends. */
 export type Switch = readonly [begin: () => void, end: () => void];
@@ -18,6 +18,7 @@ export interface Connected {
 /** The servers of a program in virtual time. */
 export interface VirtualNodes {
   connect(machine: Machine): Connected;
+  masterOf(server: number): Master;
   /** Sends a command to every server, and returns the replies. */
   send(command: string, args: string[]): Promise<unknown[]>;
   /** Returns the indexes of the servers that vote on a key. */

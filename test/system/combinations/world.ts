@@ -1,4 +1,7 @@
 import type {Locker, SupportedClient} from 'holdfast';
+import type {MemoryRestartOptions, Snapshot} from 'holdfast/testing';
+
+import type {Meeting} from './service.js';
 
 /** One of the lockers of a program, in its process. */
 export interface Participant {
@@ -25,7 +28,6 @@ export class ProcessEndedError extends Error {}
 /** What can go wrong with a server or the way to it. On a Cluster, it hits one master. */
 export type NodeFault =
   | 'a node hangs'
-  | 'a node restarts'
   | 'a connection breaks'
   | 'replies are lost'
   | 'connections die'
@@ -36,6 +38,14 @@ export type NodeFault =
 
 /** What can go wrong, for a time or for good. */
 export type Fault = 'a process is killed' | 'a process is paused' | NodeFault;
+
+/** The master of a server, which a new one can replace. */
+export interface Master {
+  snapshot(): Snapshot;
+  stop(): void;
+  restart(options: MemoryRestartOptions): void;
+  promoteReplica(options: MemoryRestartOptions): void;
+}
 
 /** The servers, clients and clocks that a program runs with. */
 export interface World {
@@ -57,6 +67,9 @@ export interface World {
   send(command: string, args: string[]): Promise<unknown[]>;
   /** Returns the indexes of the servers that vote on a key. */
   serversOf(key: string): readonly number[];
+  /** Returns when the locker with this index has met a server, in order of time. */
+  meetingsOf(locker: number, server: number): readonly Meeting[];
+  masterOf(server: number): Master;
   /** Causes a fault of a participant or a node, and returns a function that removes it. */
   inject(fault: Fault, participant: Participant, node: number): () => void;
   /** Closes all lockers. Returns how many timers are left. */

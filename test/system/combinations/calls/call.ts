@@ -17,6 +17,8 @@ export interface Setting {
   /** The prefix of the keys of all locks. */
   readonly keyPrefix: 'lock:' | '';
   readonly span: Span;
+  /** The option of all lockers. @defaultValue that of the library */
+  readonly recoveryPauseMs?: number | undefined;
 }
 
 export const hasOneNode = ({nodes}: Setting): boolean => nodes === 1;
@@ -105,6 +107,8 @@ export interface Call<Args> {
   create(dice: Dice, setting: Setting): Args;
   /** What it wants to hold, if anything. */
   claim?(args: Args): Claim;
+  /** The TTL for which it waits after a takeover; 0 if it does not. @defaultValue that of its claim */
+  readonly pausesForMs?: number;
   /** Whether it takes the locks with these names from their holders. */
   takesFrom?(args: Args): readonly string[];
   /** How long it may wait until it fails. @defaultValue 0 */

@@ -35,11 +35,13 @@ export class Fallback {
     this.#begin('fallback');
     if (!(error instanceof QuorumError)) this.#wrong(`falls back for ${String(error)}`);
     const servers = world.serversOf(setting.keyPrefix + this.#lockName);
-    if (!model.troubles.mayBeOutage(servers) && !world.hasLagged()) {
+    const isForPause = model.mayGiveUpForPause(entry, error);
+    if (!isForPause && !model.troubles.mayBeOutage(servers) && !world.hasLagged()) {
       this.#wrong('falls back without an outage');
     }
     const serving = servers.filter((server) => me.msSinceServed(server) < MIN_OUTAGE_MS);
-    if (serving.length > servers.length / 2) {
+    // The pause of a caller with a shorter TTL can be over.
+    if (!isForPause && serving.length > servers.length / 2) {
       model.violate('served', `${entry.name} falls back although Redis has just served its locker`);
     }
 

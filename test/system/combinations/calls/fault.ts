@@ -1,15 +1,16 @@
 import type {Entry} from '../entry.js';
 import type {Fault} from '../world.js';
 import {serverCountOf, type Call, type Setting} from './call.js';
+import {replaceMaster} from './takeover.js';
 
 /** Something goes wrong for a time: with the process or a connection of a locker, or with a node. */
 export interface FaultArgs {
-  readonly fault: Fault;
+  readonly fault: Fault | 'a node restarts';
   readonly node: number;
   readonly forMs: number;
 }
 
-const OF_ALL_CLIENTS: readonly Fault[] = [
+const OF_ALL_CLIENTS: readonly FaultArgs['fault'][] = [
   'a process is killed',
   'a process is paused',
   'a node hangs',
@@ -19,7 +20,7 @@ const OF_ALL_CLIENTS: readonly Fault[] = [
 /** Faults in which every request is served, only later. They are never an outage. */
 const SLOW: readonly Fault[] = ['a node is far away', 'a network has jitter'];
 
-const faultsOf = ({client}: Setting): readonly Fault[] =>
+const faultsOf = ({client}: Setting): readonly FaultArgs['fault'][] =>
   client === 'plain'
     ? [...OF_ALL_CLIENTS, 'a connection breaks', 'replies are lost']
     : [...OF_ALL_CLIENTS, ...SLOW, 'connections die', 'a node is full', 'a node is a replica'];
@@ -31,7 +32,12 @@ export const fault: Call<FaultArgs> = {
     forMs: dice.pick([5, 50, 400, 1200, 6000]),
   }),
   waitsMs: () => Infinity,
-  async run({me, model, world}, {fault: what, node, forMs}) {
+  async run(context, {fault: what, node, forMs}) {
+    if (what === 'a node restarts') {
+      await replaceMaster(context, node, {how: 'restart', data: 'all', forMs});
+      return 'done';
+    }
+    const {me, model, world} = context;
     const isOfProcess = ({plan}: Entry): boolean =>
       world.participants[plan.step.by]?.process === me.process;
     if (what === 'a process is killed') {

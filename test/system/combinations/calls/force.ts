@@ -23,6 +23,7 @@ export const steal: Call<StealArgs> = {
     options: {ttlMs: 2000},
   }),
   claim: ({names, options}) => ({names, mode: 'writer', terms: options}),
+  pausesForMs: 0,
   takesFrom: ({names}) => names,
   async run(context, {names: [name], holdMs, options}) {
     const lock = await context.me.locker.steal(name, options).catch((error: unknown) => {

@@ -15,6 +15,7 @@ export const foreign: Call<ForeignArgs> = {
   isPossible: ({nodes, keyPrefix}) => nodes === 1 && keyPrefix === 'lock:',
   create: (dice) => ({names: [dice.pick(NAMES)], holdMs: dice.pick([0, 20])}),
   claim: ({names}) => ({names, mode: 'writer', terms: {ttlMs: TTL_MS, keepAlive: false}}),
+  pausesForMs: 0,
   // The utilities wait for as long as the client does.
   deadlineMs: () => Infinity,
   async run({entry, me, model}, {names: [name], holdMs}) {

@@ -45,7 +45,8 @@ export async function handOn(
       entry.closedUntil = -Infinity;
       await adopted.release();
     } catch (error) {
-      const mayFail = model.isTaken(entry) || model.troubles.disturbed(entry);
+      const isPaused = /\bRECOVERING\b/.test(String(error)) && model.troubles.hadAny;
+      const mayFail = model.isTaken(entry) || model.troubles.disturbed(entry) || isPaused;
       entry.closedUntil = -Infinity;
       model.abandons(entry);
       if (mayFail || error instanceof LockerClosedError) return;

@@ -49,6 +49,7 @@ export const once: Call<OnceArgs> = {
       ...abortOf(dice),
     };
   },
+  pausesForMs: TTL_MS,
   waitsMs: ({options}) => options.timeoutMs,
   async run(context, args) {
     const {entry, me, model} = context;
