@@ -1,5 +1,6 @@
+import {masterMarkerKey} from '#internal/protocol/keys.js';
 import {Locker, type LockerOptions} from 'holdfast';
-import {Machine, VirtualClock} from 'holdfast/testing';
+import {Machine, VirtualClock, type Snapshot} from 'holdfast/testing';
 
 import {at} from '../../../support/nodes.js';
 import type {Numbers} from '../../../support/virtual/numbers.js';
@@ -21,6 +22,12 @@ export const nameBeside = (index: number): string => `${OTHER}${NAME}:${index}`;
 /** A name for other callers. Its keys are on the second master, as are the keys of processes. */
 export const NAME_ELSEWHERE: string = `${OTHER}{elsewhere}`;
 
+/** As in a real Cluster, each master gets some of the markers, whose keys end with a number. */
+function masterOfKey(key: string): number {
+  if (key.startsWith(masterMarkerKey())) return Number(key.split(':').at(-1)) % 3;
+  return key.includes(NAME) ? 0 : 1;
+}
+
 /** What an application can notice besides the result of a call. */
 export interface Notice {
   readonly at: number;
@@ -38,6 +45,8 @@ export class Scene implements Disposable {
   readonly locker: Locker;
   /** The warnings of the process, and the `failed` events of the calls for `NAME`. */
   readonly notices: Notice[] = [];
+  /** What the servers had before the call was prepared. */
+  readonly oldData: Map<VirtualServer, Snapshot> = new Map();
   readonly #mathRandom = Math.random;
 
   constructor(topology: Topology, options: LockerOptions, numbers: Numbers) {
@@ -50,7 +59,7 @@ export class Scene implements Disposable {
     this.servers = Array.from({length: count}, () => new VirtualServer(clock));
     const nodes: readonly VirtualNode[] =
       topology === 'a Cluster'
-        ? [{servers: this.servers, indexOf: (key) => (key.includes(NAME) ? 0 : 1)}]
+        ? [{servers: this.servers, indexOf: masterOfKey}]
         : this.servers.map((server) => ({servers: [server]}));
     const host = {clock, machine: new Machine(clock), random};
     this.clients = nodes.map((node) => new VirtualClient(host, node));
