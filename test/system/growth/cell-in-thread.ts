@@ -3,6 +3,7 @@ import {once} from 'node:events';
 import {Worker} from 'node:worker_threads';
 
 import type {Condition} from './conditions.js';
+import type {Topology} from './takeovers.js';
 
 export interface VirtualCell {
   /** The titles of the endings. */
@@ -15,8 +16,14 @@ export interface VirtualCell {
  * Runs a cell in a thread with a heap of its own. In the process of mocha, each count would include
  * what earlier test files have left, and could take so long that the test times out.
  */
-export async function expectNoGrowthInThread(cell: VirtualCell): Promise<void> {
-  const program = new URL('workers/virtual-cell.worker.js', import.meta.url);
-  const [exitCode] = await once(new Worker(program, {workerData: cell}), 'exit');
+export const expectNoGrowthInThread = (cell: VirtualCell): Promise<void> =>
+  runInThread('virtual-cell', cell);
+
+export const expectNoGrowthWithTakeoversInThread = (topology: Topology): Promise<void> =>
+  runInThread('takeovers', topology);
+
+async function runInThread(worker: string, workerData: unknown): Promise<void> {
+  const program = new URL(`workers/${worker}.worker.js`, import.meta.url);
+  const [exitCode] = await once(new Worker(program, {workerData}), 'exit');
   expect(exitCode, 'the exit code of the thread').to.equal(0);
 }

@@ -1,7 +1,7 @@
 // The whole table: every way in which a lock or a call can end (endings.ts), under every condition
 // of the nodes (conditions.ts). The option `-g` of mocha selects cells.
 
-import {expectNoGrowthInThread} from './cell-in-thread.js';
+import {expectNoGrowthInThread, expectNoGrowthWithTakeoversInThread} from './cell-in-thread.js';
 import {CONDITIONS, hasCells, hasQuorum} from './conditions.js';
 import {TOPICS} from './endings.js';
 import {testWithRealClients} from './real-cell.js';
@@ -26,3 +26,10 @@ for (const [where, condition] of Object.entries(CONDITIONS)) {
     });
   }
 }
+
+describe('the heap does not grow with restarts and failovers', function () {
+  this.timeout(180_000);
+  for (const topology of ['one node', 'a pool', 'three nodes', 'a Cluster'] as const) {
+    it(`on ${topology}`, () => expectNoGrowthWithTakeoversInThread(topology));
+  }
+});

@@ -1,0 +1,11 @@
+// Runs many takeovers in virtual time. The thread ends with an error if the heap grows with them.
+
+import {workerData} from 'node:worker_threads';
+
+import {treatUnexpectedAsUnhandled} from '../../../support/unhandled-rejections.js';
+import {hideOwnWarnings} from '../../../support/warning.js';
+import {expectNoGrowthWithTakeovers, type Topology} from '../takeovers.js';
+
+hideOwnWarnings();
+treatUnexpectedAsUnhandled();
+await expectNoGrowthWithTakeovers(workerData as Topology);
