@@ -81,6 +81,8 @@ export class Holders {
     if (lock === undefined || wasLost || heldUntil === Infinity || entry.wasKilled) return;
     const reason = String(lock.signal?.reason);
     if (!reason.includes(LOSS.notOwned) || this.#mayHaveEnded(entry)) return;
+    // The reclaim behind a release gets no reply if the new master crashes too.
+    if (this.#model.troubles.hasStoppedSince(heldUntil)) return;
     this.#model.violate('loss', `${entry.name} was told of a loss at its release: ${reason}`);
   }
 

@@ -29,6 +29,8 @@ const OUTAGE_MS = 1000;
 // How much before its deadline a call may give up.
 const EARLY_MS = 50;
 
+const isJob = ({plan}: Entry): boolean => plan.step.call === 'job';
+
 /** Says what may happen in a program. It is told of every call, and records what breaks a rule. */
 export class Model {
   readonly surroundings: Surroundings;
@@ -133,8 +135,18 @@ export class Model {
     const {plan, startedAt} = entry;
     const waitedMs = this.now() - startedAt;
     const isAtDeadline = waitedMs >= (plan.waitsMs || lockerTimeoutMsOf(this.setting)) - EARLY_MS;
+    // A job also gives up when its locker makes the call for the next tick.
+    const isOvertaken = this.entries.some(
+      (other) =>
+        isJob(entry) &&
+        isJob(other) &&
+        other.plan.step.by === plan.step.by &&
+        other.startedAt > startedAt &&
+        entry.rivalry(other).length > 0,
+    );
     const namesPause = /\bRECOVERING\b/.test(String(error));
-    return isAtDeadline && namesPause && this.takeovers.mayHaveHeldUp(entry, this.now() - EARLY_MS);
+    const mayPause = this.takeovers.mayHaveHeldUp(entry, this.now() - EARLY_MS);
+    return (isAtDeadline || isOvertaken) && namesPause && mayPause;
   }
 
   /** The process of some callers is paused. Returns a function for the end of the pause. */

@@ -76,12 +76,12 @@ export class Takeovers {
     const pauseMs = this.#pauseMs(
       Math.max(...[entry, ...ahead].map((each) => each.plan.pausesForMs)),
     );
-    // Redis does not say when it was promoted, so a pause can count from the first meeting.
-    const metAt = this.#all.map(
-      ({server, at}) =>
-        this.#meetingsOf(plan.step.by, server).find((each) => each.answeredAt >= at)?.readAt,
-    );
-    return Math.max(...metAt.map((time) => time ?? -Infinity)) + pauseMs;
+    return this.#lastPauseBeganBy(plan.step.by) + pauseMs;
+  }
+
+  /** The same for an adoption by the locker with this index, which has the default TTL. */
+  mayPauseAdoptionUntil(locker: number): number {
+    return this.#lastPauseBeganBy(locker) + this.#pauseMs(MAX_PAUSE_MS);
   }
 
   /** Whether a pause can have held up a call, which tries again only every half second. */
@@ -147,6 +147,14 @@ export class Takeovers {
   /** Whether a call is sure to wait after each takeover until a lease with this TTL has ended. */
   waitsOutLease(entry: Entry, since: number, ttlMs: number): boolean {
     return this.#lossesSince(since).every((each) => this.#surePauseMs(entry, each) >= ttlMs);
+  }
+
+  /** Redis does not say when it was promoted, so a pause can count from the first meeting. */
+  #lastPauseBeganBy(locker: number): number {
+    const meetings = this.#all.map(({server, at}) =>
+      this.#meetingsOf(locker, server).find(({answeredAt}) => answeredAt >= at),
+    );
+    return Math.max(...meetings.map((meeting) => meeting?.readAt ?? -Infinity));
   }
 
   #lossesSince(time: number): readonly Takeover[] {

@@ -82,6 +82,10 @@ export class Troubles {
     return this.#during(span).some(({dataFrom}) => dataFrom === undefined);
   }
 
+  hasStoppedSince(time: number): boolean {
+    return this.#all.some(({dataFrom, from}) => dataFrom !== undefined && from >= time);
+  }
+
   isBeingReplaced(server: number): boolean {
     return this.#all.some(
       ({node, dataFrom, until}) => node === server && dataFrom !== undefined && until === Infinity,

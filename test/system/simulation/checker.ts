@@ -102,13 +102,13 @@ export class Checker {
   /** Checks that a holder has lost its lock for a reason, and not only because of a takeover. */
   lost(holder: Holder, {message}: Error): void {
     if (this.#mayBeGone(holder)) return;
-    const {machine, name, sentAt} = holder;
+    const {machine, name, releasedAt} = holder;
     const now = this.#now();
     const validFrom = now - VALIDITY * this.#plan.ttlMs;
-    // A release that arrives twice, or too late for the lease, can report a loss.
+    // A release can report a loss if it arrives twice, or if the reclaim behind it gets no reply.
     const mayBeDenied =
-      holder.isReleased &&
-      (this.#plan.duplicateRate > 0 || this.#incidents.wasSilentSince(machine, sentAt));
+      releasedAt !== undefined &&
+      (this.#plan.duplicateRate > 0 || this.#incidents.wasSilentSince(machine, releasedAt));
     const mayExpire =
       !holder.isKeptAlive ||
       this.#incidents.wasSuspendedSince(machine, validFrom) ||

@@ -32,7 +32,7 @@ export class Holder {
   readonly lock: Lock;
   readonly #clock: Clock;
   #longestTtlMs: number;
-  #isReleased = false;
+  #releasedAt: number | undefined;
   #deadline = -Infinity;
   #hasEnded = false;
   #isNotified = false;
@@ -76,8 +76,8 @@ export class Holder {
     return this.#longestTtlMs;
   }
 
-  get isReleased(): boolean {
-    return this.#isReleased;
+  get releasedAt(): number | undefined {
+    return this.#releasedAt;
   }
 
   /** Whether `lock.isHeld` would be true now. Reading it would report the loss. */
@@ -91,9 +91,9 @@ export class Holder {
   }
 
   /** Resolves to whether the lock was held to the end. */
-  release(): Promise<boolean> {
+  release(now: number): Promise<boolean> {
     this.#hasEnded = true;
-    this.#isReleased = true;
+    this.#releasedAt = now;
     return this.lock.release();
   }
 

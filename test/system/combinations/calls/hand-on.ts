@@ -35,7 +35,8 @@ export async function handOn(
   // Its heir may come too late.
   entry.closedUntil = calledAt + ttlMs - 2;
   await me.sleep(adoptAfterMs);
-  const heir = world.participants[(entry.plan.step.by + 1) % world.participants.length] ?? me;
+  const heirIndex = (entry.plan.step.by + 1) % world.participants.length;
+  const heir = world.participants[heirIndex] ?? me;
   const adopting = heir.run(async () => {
     try {
       const adopted = await adopt(heir.locker, detached);
@@ -45,7 +46,8 @@ export async function handOn(
       entry.closedUntil = -Infinity;
       await adopted.release();
     } catch (error) {
-      const isPaused = /\bRECOVERING\b/.test(String(error)) && model.troubles.hadAny;
+      // An adoption waits for the end of a pause, and the detached lock can expire meanwhile.
+      const isPaused = model.takeovers.mayPauseAdoptionUntil(heirIndex) >= calledAt;
       const mayFail = model.isTaken(entry) || model.troubles.disturbed(entry) || isPaused;
       entry.closedUntil = -Infinity;
       model.abandons(entry);
