@@ -73,9 +73,10 @@ export class Takeovers {
         other.endedAt >= startedAt &&
         haveCommonName(entry, other),
     );
-    const pauseMs = this.#pauseMs(
-      Math.max(...[entry, ...ahead].map((each) => each.plan.pausesForMs)),
+    const closedMs = [entry, ...ahead].map(
+      ({plan: {pausesForMs}, claim}) => pausesForMs + (claim?.terms.lockDelayMs ?? 0),
     );
+    const pauseMs = this.#pauseMs(Math.max(...closedMs));
     return this.#lastPauseBeganBy(plan.step.by) + pauseMs;
   }
 

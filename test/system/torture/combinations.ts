@@ -35,7 +35,7 @@ export async function combinations({seed, programs, isReal}: Combinations): Prom
 /** Runs one program that was printed before. */
 export async function repeat(program: string, isReal: boolean): Promise<boolean> {
   await using servers = isReal ? await RealServers.start(3) : undefined;
-  const examiner = new Examiner((each) => servers?.world(each) ?? new VirtualWorld(each));
+  const examiner = new Examiner((each) => servers?.world(each) ?? VirtualWorld.start(each));
   const {failures} = await examiner.examine(JSON.parse(program) as Program);
   for (const failure of failures) process.stdout.write(`${textOf(failure)}\n`);
   return failures.length === 0;

@@ -52,6 +52,10 @@ export const fault: Call<FaultArgs> = {
     ends.push(world.inject(what, me, node));
     await world.sleep(forMs);
     for (const end of ends) end();
+    // A replica becomes a master only by a promotion.
+    if (what === 'a node is a replica') {
+      await replaceMaster(context, node, {how: 'failover', data: 'all', forMs: 0});
+    }
     return 'done';
   },
 };
