@@ -75,7 +75,9 @@ export class Descriptions {
 
   /** After a fault, the next renewal stores again what is missing, and that can take long. */
   #isSettled(owner: Entry, {from}: Moment): boolean {
-    return owner.heldFrom + SETTLED_MS <= from && !this.#model.troubles.disturbed(owner);
+    const {troubles, takeovers} = this.#model;
+    const mayBeMissing = troubles.disturbed(owner) || takeovers.hasLostDataSince(owner.startedAt);
+    return owner.heldFrom + SETTLED_MS <= from && !mayBeMissing;
   }
 
   #checkProcess(look: Moment, whose: string, {host, pid}: Holder): void {

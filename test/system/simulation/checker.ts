@@ -9,8 +9,8 @@ import type {Plan} from './plan.js';
 // A process that has just continued needs this time to be notified.
 const AWAKE_MS = 50;
 
-// A lease is valid for at least this share of its TTL.
-const VALIDITY = 0.85;
+// A lease is valid for at least this share of its TTL, also after its process was paused.
+const VALIDITY = 0.68;
 
 export interface CheckerOptions {
   readonly incidents: Incidents;

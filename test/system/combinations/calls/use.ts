@@ -50,7 +50,9 @@ export async function use(
   }
   if (!isDisturbed && announced !== undefined) {
     if (lock.isHeld) entry.announced = {value: announced, at: model.now()};
-    await checkAnnounced(context, asLock(lock), announced);
+    await checkAnnounced(context, asLock(lock), announced).catch((error: unknown) => {
+      if (!model.troubles.disturbed(entry)) throw error;
+    });
   }
   if (!isLate && holdMs > 0) await me.sleep(holdMs);
   model.leaves(entry);
