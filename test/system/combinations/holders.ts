@@ -82,7 +82,7 @@ export class Holders {
     const reason = String(lock.signal?.reason);
     if (!reason.includes(LOSS.notOwned) || this.#mayHaveEnded(entry)) return;
     // The reclaim behind a release gets no reply if the new master crashes too.
-    if (this.#model.troubles.hasStoppedSince(heldUntil)) return;
+    if (this.#model.troubles.hasStoppedBetween(heldUntil, entry.endedAt)) return;
     this.#model.violate('loss', `${entry.name} was told of a loss at its release: ${reason}`);
   }
 

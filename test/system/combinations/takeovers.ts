@@ -41,6 +41,11 @@ const lockNameOf = (name: string): string =>
 const haveCommonName = ({claim}: Entry, other: Entry): boolean =>
   other.claim?.names.some((name) => claim?.names.includes(name)) === true;
 
+/** A text or a guarded command that finds the lock gone reports a loss unless a reclaim succeeds. */
+const asksRedisItself = ({plan: {step}}: Entry): boolean =>
+  step.call === 'lead' ||
+  ('during' in step.args && step.args.during.some((deed) => ['announce', 'guard'].includes(deed)));
+
 export class Takeovers {
   readonly #model: Model;
   readonly #all: Takeover[] = [];
@@ -116,6 +121,7 @@ export class Takeovers {
 
     return this.#lossesSince(since).some((takeover) => {
       if (holder.plan.step.call === 'foreign' || !this.#knowsOf(holder, takeover)) return true;
+      if (asksRedisItself(holder) && this.#isCutShort(takeover)) return true;
       const neededMs = Math.min(longestMs, this.#reclaimMs(holder, takeover));
       // A reader or a permit that joins too early moves the counter, which ends a reclaim too.
       return entries.some(
@@ -156,6 +162,11 @@ export class Takeovers {
       this.#meetingsOf(locker, server).find(({answeredAt}) => answeredAt >= at),
     );
     return Math.max(...meetings.map((meeting) => meeting?.readAt ?? -Infinity));
+  }
+
+  /** Whether a master stops again before a reclaim can have got its reply. */
+  #isCutShort({at}: Takeover): boolean {
+    return this.#model.troubles.hasStoppedBetween(at, at + RECLAIM_MS);
   }
 
   #lossesSince(time: number): readonly Takeover[] {

@@ -82,8 +82,11 @@ export class Troubles {
     return this.#during(span).some(({dataFrom}) => dataFrom === undefined);
   }
 
-  hasStoppedSince(time: number): boolean {
-    return this.#all.some(({dataFrom, from}) => dataFrom !== undefined && from >= time);
+  /** Whether a master has stopped for a takeover between two times. */
+  hasStoppedBetween(earliest: number, latest: number): boolean {
+    return this.#all.some(
+      ({dataFrom, from}) => dataFrom !== undefined && from >= earliest && from <= latest,
+    );
   }
 
   isBeingReplaced(server: number): boolean {
