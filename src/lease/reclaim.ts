@@ -17,7 +17,17 @@ import type {Rules, Vote} from './vote.js';
 
 type OnDecided = (vote: Vote) => void;
 
-interface ReleaseTimes {
+interface SentRequest {
+  /** The value of `Reclaims.takeovers` when the request was sent. */
+  readonly takeovers: number;
+}
+
+interface SentExtension extends SentRequest {
+  readonly timing: Timing;
+  readonly rules: () => Rules;
+}
+
+interface SentRelease extends SentRequest {
   /** For how long the lock was to stay closed after the release. */
   readonly leaveMs: number;
   /** Until when the caller waits for the outcome of the release. */
@@ -43,12 +53,25 @@ export class Reclaims {
     this.#takeovers = takeoverCount();
   }
 
+  /**
+   * Read this before a request is sent, and pass it on with the vote. A slow node can deny a request
+   * from before a reclaim after that reclaim has been granted.
+   */
+  get takeovers(): number {
+    return this.#takeovers;
+  }
+
   /** Calls back with the vote on an extension, or with the reclaim that takes its place. */
-  afterExtension(vote: Vote, timing: Timing, rules: () => Rules, onDecided: OnDecided): void {
+  afterExtension(
+    vote: Vote,
+    {timing, rules, takeovers}: SentExtension,
+    onDecided: OnDecided,
+  ): void {
     const isGranted = vote.outcome === 'granted';
     if (isGranted) this.#lastCount = Math.max(this.#lastCount, vote.highest);
     const isAnswered = isGranted || vote.no > 0;
-    if (!isAnswered || !this.#isDue || this.#lease.isReleased || !this.#isStillOurs(vote)) {
+    const isDue = this.#hasTakenOverAfter(isGranted ? this.#takeovers : takeovers);
+    if (!isAnswered || !isDue || this.#lease.isReleased || !this.#isStillOurs(vote)) {
       onDecided(vote);
     } else if (isGranted) {
       // A master that has the lock can still have missed an earlier, longer extension.
@@ -63,13 +86,17 @@ export class Reclaims {
    * Calls back with the vote on a holder's release. If only a takeover has made that release miss
    * its lock, the work was protected to its end, which a reclaim for no time shows.
    */
-  afterRelease(release: Vote, {leaveMs, until}: ReleaseTimes, onDecided: OnDecided): void {
+  afterRelease(
+    release: Vote,
+    {leaveMs, until, takeovers}: SentRelease,
+    onDecided: OnDecided,
+  ): void {
     if (release.outcome !== 'denied' || !this.#isStillOurs(release)) return onDecided(release);
     const lease = this.#lease;
     const rules = (): Rules => lease.rules(0, until - this.#quorum.clock.now());
     const {ttls} = leaveMs === 0 ? NO_TIME : new Timing(leaveMs, 0);
     const reclaimIfDue = (): void => {
-      if (!this.#isDue) return onDecided(release);
+      if (!this.#hasTakenOverAfter(takeovers)) return onDecided(release);
       this.#send(ttls, rules(), (vote) => onDecided(vote.outcome === 'granted' ? vote : release));
     };
     // No master refuses a release, so it takes an extension to meet a new master.
@@ -77,8 +104,8 @@ export class Reclaims {
   }
 
   /** Whether a master has taken over that may not have the lease in full. */
-  get #isDue(): boolean {
-    return this.#quorum.nodes.hasTakenOverAfter(this.#takeovers, this.#lease.lockKeys[0] ?? '');
+  #hasTakenOverAfter(takeovers: number): boolean {
+    return this.#quorum.nodes.hasTakenOverAfter(takeovers, this.#lease.lockKeys[0] ?? '');
   }
 
   get #leftMs(): number {

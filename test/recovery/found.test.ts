@@ -1,0 +1,24 @@
+// Races and rare orders of events around a takeover.
+
+import {expect} from 'chai';
+
+import {at} from '../support/nodes.js';
+import {Scene} from './support/takeovers.js';
+
+describe('a holder on independent nodes', () => {
+  const scene = new Scene();
+
+  it('keeps its lock if an extension from before its reclaim is denied after that reclaim', async () => {
+    const holder = await scene.runningProcess({}, 3);
+    const lock = await holder.acquire();
+    await scene.clock.advance(10);
+    holder.slow([2], {delayMs: 40});
+    at(scene.all, 1).restart();
+    at(scene.all, 2).restart();
+
+    const extendAfter = (ms: number) => holder.machine.sleep(ms).then(() => lock.extend());
+    await holder.run(() => Promise.all([extendAfter(0), extendAfter(20)]));
+
+    expect(lock.isHeld).to.equal(true);
+  });
+});
