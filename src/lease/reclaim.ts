@@ -1,8 +1,8 @@
 // A reclaim puts a lock back on a master that has taken over, and may lack the lock or have it with
 // an older TTL. Other callers wait meanwhile, as redis/node/recovery/master-check.ts explains.
 //
-// A reclaim is sent only if this process has learned of a takeover since the lease was granted or
-// last reclaimed. Otherwise a key that somebody has deleted would come back. The script then
+// A reclaim is sent only if this process has learned of a takeover since the lease was last
+// requested or reclaimed. Otherwise a key that somebody has deleted would come back. The script then
 // compares the fencing counter with the last count that this lease has seen, so that it replaces no
 // later holder, and hides no holder that has come and gone (lua/include/recovery/may-reclaim.lua).
 
@@ -48,8 +48,8 @@ export class Reclaims {
     this.#quorum = quorum;
   }
 
-  /** Notes that the lease was granted, which only a master that was met can do. */
-  granted(): void {
+  /** Notes that the lease is requested. A master that takes over from now on may lack the grant. */
+  requested(): void {
     this.#takeovers = takeoverCount();
   }
 

@@ -21,4 +21,19 @@ describe('a holder on independent nodes', () => {
 
     expect(lock.isHeld).to.equal(true);
   });
+
+  it('keeps its lock if a node has restarted between its own grant and the last vote', async () => {
+    const holder = await scene.runningProcess({}, 3);
+    at(scene.all, 2).kill();
+    holder.slow([1], {delayMs: 100});
+    const acquiring = holder.machine.run(() => holder.locker.acquire('a'));
+    await scene.clock.advance(10);
+    at(scene.all, 0).restart();
+    // Another call lets the process meet the new master.
+    void holder.machine.run(() => holder.locker.using('b', () => {}));
+    const lock = await scene.clock.until(acquiring);
+    await scene.clock.advance(25_000);
+
+    expect(lock.isHeld).to.equal(true);
+  });
 });
