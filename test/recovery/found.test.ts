@@ -1,6 +1,8 @@
 // Races and rare orders of events around a takeover.
 
 import {expect} from 'chai';
+import {Locker} from 'holdfast';
+import {Machine} from 'holdfast/testing';
 
 import {at} from '../support/nodes.js';
 import {Scene} from './support/takeovers.js';
@@ -35,5 +37,27 @@ describe('a holder on independent nodes', () => {
     await scene.clock.advance(25_000);
 
     expect(lock.isHeld).to.equal(true);
+  });
+});
+
+describe('waiters on independent nodes whose clients cannot subscribe', () => {
+  const scene = new Scene();
+
+  it('get the lock although each of them is first on another node', async () => {
+    const {clock} = scene;
+    const holder = await scene.runningProcess({}, 3);
+    const lock = await holder.acquire();
+    const sections = scene.all.map((nearest) => {
+      const machine = new Machine(clock);
+      const links = scene.all.map((node) =>
+        machine.connect(node, {requests: {delayMs: node === nearest ? 1 : 5}}),
+      );
+      const locker = new Locker(links.map((link) => ({send: link.send.bind(link)})));
+      return machine.run(() => locker.using('a', {timeoutMs: 5000}, () => 'done'));
+    });
+    await clock.advance(500);
+    await holder.run(() => lock.release());
+
+    expect(await clock.until(Promise.all(sections))).to.deep.equal(['done', 'done', 'done']);
   });
 });
