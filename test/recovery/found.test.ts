@@ -61,3 +61,17 @@ describe('waiters on independent nodes whose clients cannot subscribe', () => {
     expect(await clock.until(Promise.all(sections))).to.deep.equal(['done', 'done', 'done']);
   });
 });
+
+describe('the pause', () => {
+  const scene = new Scene();
+
+  it('holds if the server crashes again while a locker meets it', async () => {
+    for (let crashAfterMs = 0.5; crashAfterMs < 8; crashAfterMs += 1) {
+      const process = await scene.runningProcess();
+      scene.redis.restart();
+      setTimeout(() => scene.redis.restart(), crashAfterMs);
+
+      expect(await scene.waitMsOf(process), `after ${crashAfterMs} ms`).to.be.at.least(10_000);
+    }
+  });
+});

@@ -55,13 +55,17 @@ export async function meet(node: Node, key: string, occasion: Occasion): Promise
   const known = knownMastersAt(node, key);
   const earlier = known.find((master) => master.route.key === route.key);
   const others = known.filter((master) => master !== earlier);
-  const isKeyNeeded = occasion === 'refusal' || earlier !== undefined || others.length === 0;
   // A predecessor is met first, or its successor would be known without its pause for a moment.
   if (others.length > 0) {
     await Promise.all(
       others.map((each) => ask(node, occasion, each.route, each).catch(unlessAnswer)),
     );
   }
+  // A takeover explains a refusal. A new route has no predecessor, so it would take a master that
+  // has restarted once more meanwhile for a further master behind a proxy.
+  const hasTakenOver = others.some(({id}) => node.knownMasters.get(id) === undefined);
+  const isKeyNeeded =
+    (occasion === 'refusal' && !hasTakenOver) || earlier !== undefined || others.length === 0;
   if (isKeyNeeded) await ask(node, occasion, route, earlier);
 }
 
