@@ -6,7 +6,7 @@
 // compares the fencing counter with the last count that this lease has seen, so that it replaces no
 // later holder, and hides no holder that has come and gone (lua/include/recovery/may-reclaim.lua).
 
-import {extending, reclaiming} from '../modes/operations.js';
+import {extending, reclaiming, type Operation} from '../modes/operations.js';
 import {REPLY} from '../protocol/replies.js';
 import {takeoverCount} from '../redis/node/recovery/known-masters.js';
 import type {Ttls} from '../redis/requests/lock-script.js';
@@ -103,6 +103,21 @@ export class Reclaims {
     lease.claim.ask(extending(lease.mode, NO_TIME.ttls), rules(), {decided: reclaimIfDue});
   }
 
+  /**
+   * Returns what takes the place of a repair after a takeover. The repair of a reader moves the
+   * counter, which would shut out the readers that still have to reclaim.
+   */
+  inPlaceOfRepair(takeovers: number): Operation | undefined {
+    const {mode, timing} = this.#lease;
+    if (mode.isExclusive || !this.#hasTakenOverAfter(takeovers)) return undefined;
+    return reclaiming(mode.reclaim, this.#highestCount, timing.ttls);
+  }
+
+  get #highestCount(): number {
+    const {lastFence} = this.#lease;
+    return Math.max(lastFence, this.#lastCount);
+  }
+
   /** Whether a master has taken over that may not have the lease in full. */
   #hasTakenOverAfter(takeovers: number): boolean {
     return this.#quorum.nodes.hasTakenOverAfter(takeovers, this.#lease.lockKeys[0] ?? '');
@@ -130,10 +145,10 @@ export class Reclaims {
   }
 
   #send(ttls: Ttls, rules: Rules, onDecided: OnDecided): void {
-    const {mode, claim, lastFence, isReleased} = this.#lease;
+    const {mode, claim, isReleased} = this.#lease;
     const script = isReleased ? mode.reclaimReleased : mode.reclaim;
     const takeovers = takeoverCount();
-    claim.ask(reclaiming(script, Math.max(lastFence, this.#lastCount), ttls), rules, {
+    claim.ask(reclaiming(script, this.#highestCount, ttls), rules, {
       decided: (vote) => {
         if (vote.outcome === 'granted') this.#takeovers = Math.max(this.#takeovers, takeovers);
         onDecided(vote);

@@ -38,6 +38,21 @@ describe('a holder on independent nodes', () => {
 
     expect(lock.isHeld).to.equal(true);
   });
+
+  it('keeps its shared lock although another reader is back on a restarted node first', async () => {
+    const [slow, quick] = [await scene.runningProcess({}, 3), await scene.runningProcess({}, 3)];
+    slow.cut(2);
+    const lock = await slow.run((locker) => locker.acquire('a', {mode: 'shared'}));
+    await quick.run((locker) => locker.acquire('a', {mode: 'shared'}));
+    await scene.clock.advance(1000);
+    slow.machine.freeze();
+    at(scene.all, 0).restart();
+    await scene.clock.advance(1000);
+    slow.machine.thaw();
+    await scene.clock.advance(25_000);
+
+    expect(lock.isHeld).to.equal(true);
+  });
 });
 
 describe('waiters on independent nodes whose clients cannot subscribe', () => {
