@@ -89,4 +89,14 @@ describe('the pause', () => {
       expect(await scene.waitMsOf(process), `after ${crashAfterMs} ms`).to.be.at.least(10_000);
     }
   });
+
+  it('runs `ifUnavailable` for a permit on independent nodes', async () => {
+    const process = await scene.runningProcess({}, 3);
+    for (const node of scene.all) node.restart();
+    const options = {timeoutMs: 2000, ifUnavailable: String};
+
+    expect(
+      await process.run((locker) => locker.semaphore('a', {permits: 4}).using(options, () => '')),
+    ).to.include('RECOVERING');
+  });
 });
