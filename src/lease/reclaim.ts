@@ -7,7 +7,6 @@
 // later holder, and hides no holder that has come and gone (lua/include/recovery/may-reclaim.lua).
 
 import {extending, reclaiming, type Operation} from '../modes/operations.js';
-import {REPLY} from '../protocol/replies.js';
 import {takeoverCount} from '../redis/node/recovery/known-masters.js';
 import type {Ttls} from '../redis/requests/lock-script.js';
 import type {Lease} from './lease.js';
@@ -71,7 +70,7 @@ export class Reclaims {
     if (isGranted) this.#lastCount = Math.max(this.#lastCount, vote.highest);
     const isAnswered = isGranted || vote.no > 0;
     const isDue = this.#hasTakenOverAfter(isGranted ? this.#takeovers : takeovers);
-    if (!isAnswered || !isDue || this.#lease.isReleased || !this.#isStillOurs(vote)) {
+    if (!isAnswered || !isDue || this.#lease.isReleased || !this.#isStillOurs) {
       onDecided(vote);
     } else if (isGranted) {
       // A master that has the lock can still have missed an earlier, longer extension.
@@ -91,7 +90,7 @@ export class Reclaims {
     {leaveMs, until, takeovers}: SentRelease,
     onDecided: OnDecided,
   ): void {
-    if (release.outcome !== 'denied' || !this.#isStillOurs(release)) return onDecided(release);
+    if (release.outcome !== 'denied' || !this.#isStillOurs) return onDecided(release);
     const lease = this.#lease;
     const rules = (): Rules => lease.rules(0, until - this.#quorum.clock.now());
     const {ttls} = leaveMs === 0 ? NO_TIME : new Timing(leaveMs, 0);
@@ -127,9 +126,12 @@ export class Reclaims {
     return this.#lease.validUntil - this.#quorum.clock.now();
   }
 
-  /** Whether the lease is valid, and nobody is known to have taken the lock away. */
-  #isStillOurs({replies}: Vote): boolean {
-    return !this.#lease.isRevoked && !replies.includes(REPLY.stolen) && this.#leftMs > 0;
+  /**
+   * Whether the lease is valid, and no node has notified us that it took the lock away. A reply that
+   * names a thief proves nothing, because old data can have an earlier thief.
+   */
+  get #isStillOurs(): boolean {
+    return !this.#lease.isRevoked && this.#leftMs > 0;
   }
 
   /**

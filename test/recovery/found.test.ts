@@ -1,11 +1,36 @@
 // Races and rare orders of events around a takeover.
 
 import {expect} from 'chai';
-import {Locker} from 'holdfast';
+import {Locker, type Lock} from 'holdfast';
 import {Machine} from 'holdfast/testing';
 
 import {at} from '../support/nodes.js';
 import {Scene} from './support/takeovers.js';
+
+describe('a holder whose new master has the lock of an earlier thief', () => {
+  const scene = new Scene();
+  const STEPS: Record<string, (lock: Lock) => unknown> = {
+    'the release': () => {},
+    'an extension': (lock) => lock.extend(),
+    'a guarded command': (lock) => lock.guard.run([['INCR', 'count']]),
+    'an announcement': (lock) => lock.announce('here'),
+  };
+
+  for (const [name, step] of Object.entries(STEPS)) {
+    it(`is not told of a theft by ${name}`, async () => {
+      const [thief, holder] = [await scene.runningProcess(), await scene.runningProcess()];
+      const stolen = await thief.run((locker) => locker.steal('a'));
+      const data = scene.redis.snapshot();
+      await thief.run(() => stolen.release());
+      const lock = await holder.acquire();
+      scene.redis.failOver({data});
+
+      await holder.run(async () => step(lock));
+
+      expect(await holder.run(() => lock.release())).to.equal(true);
+    });
+  }
+});
 
 describe('a holder on independent nodes', () => {
   const scene = new Scene();
