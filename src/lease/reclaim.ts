@@ -7,6 +7,7 @@
 // later holder, and hides no holder that has come and gone (lua/include/recovery/may-reclaim.lua).
 
 import {extending, reclaiming, type Operation} from '../modes/operations.js';
+import {isYes} from '../protocol/replies.js';
 import {takeoverCount} from '../redis/node/recovery/known-masters.js';
 import type {Ttls} from '../redis/requests/lock-script.js';
 import type {Lease} from './lease.js';
@@ -85,21 +86,42 @@ export class Reclaims {
    * Calls back with the vote on a holder's release. If only a takeover has made that release miss
    * its lock, the work was protected to its end, which a reclaim for no time shows.
    */
-  afterRelease(
-    release: Vote,
-    {leaveMs, until, takeovers}: SentRelease,
-    onDecided: OnDecided,
-  ): void {
+  afterRelease(release: Vote, sent: SentRelease, onDecided: OnDecided): void {
     if (release.outcome !== 'denied' || !this.#isStillOurs) return onDecided(release);
+    // A node that has confirmed the release counts as it is, because a rival may have it by now.
+    const asked = [...release.replies.keys()].filter(
+      (node) => !isYes(Number(release.replies[node])),
+    );
+    let missing = release.rules.quorum - release.yes;
+    let open = asked.length;
+    for (const node of asked) {
+      this.#reclaimReleasedOn(node, sent, (granted) => {
+        if (missing === 0 || open < missing) return;
+        open -= 1;
+        if (granted !== undefined) missing -= 1;
+        if (missing === 0 || open < missing) onDecided(granted ?? release);
+      });
+    }
+  }
+
+  /** Calls back with the vote of one node if that node has granted the reclaim, or else without. */
+  #reclaimReleasedOn(
+    node: number,
+    {leaveMs, until, takeovers}: SentRelease,
+    onDone: (granted?: Vote) => void,
+  ): void {
     const lease = this.#lease;
+    const {claim, mode} = lease;
     const rules = (): Rules => lease.rules(0, until - this.#quorum.clock.now());
     const {ttls} = leaveMs === 0 ? NO_TIME : new Timing(leaveMs, 0);
     const reclaimIfDue = (): void => {
-      if (!this.#hasTakenOverAfter(takeovers)) return onDecided(release);
-      this.#send(ttls, rules(), (vote) => onDecided(vote.outcome === 'granted' ? vote : release));
+      if (!this.#hasTakenOverAfter(takeovers)) return onDone();
+      claim.askNode(node, reclaiming(mode.reclaimReleased, this.#highestCount, ttls), rules(), {
+        decided: (vote) => onDone(vote.outcome === 'granted' ? vote : undefined),
+      });
     };
     // No master refuses a release, so it takes an extension to meet a new master.
-    lease.claim.ask(extending(lease.mode, NO_TIME.ttls), rules(), {decided: reclaimIfDue});
+    claim.askNode(node, extending(mode, NO_TIME.ttls), rules(), {decided: reclaimIfDue});
   }
 
   /**
@@ -147,10 +169,9 @@ export class Reclaims {
   }
 
   #send(ttls: Ttls, rules: Rules, onDecided: OnDecided): void {
-    const {mode, claim, isReleased} = this.#lease;
-    const script = isReleased ? mode.reclaimReleased : mode.reclaim;
+    const {mode, claim} = this.#lease;
     const takeovers = takeoverCount();
-    claim.ask(reclaiming(script, this.#highestCount, ttls), rules, {
+    claim.ask(reclaiming(mode.reclaim, this.#highestCount, ttls), rules, {
       decided: (vote) => {
         if (vote.outcome === 'granted') this.#takeovers = Math.max(this.#takeovers, takeovers);
         onDecided(vote);

@@ -4,6 +4,7 @@ import {expect} from 'chai';
 import {Locker, type Lock} from 'holdfast';
 import {Machine} from 'holdfast/testing';
 
+import {KEY} from '../support/memory-nodes.js';
 import {at} from '../support/nodes.js';
 import {Scene} from './support/takeovers.js';
 
@@ -62,6 +63,16 @@ describe('a holder on independent nodes', () => {
     await scene.clock.advance(25_000);
 
     expect(lock.isHeld).to.equal(true);
+  });
+
+  it('is not told of a loss by its release, if one node of its bare majority has restarted', async () => {
+    const holder = await scene.runningProcess({}, 3);
+    await at(scene.all, 2).send('SET', [KEY, 'a rival']);
+    const lock = await holder.acquire();
+    await scene.clock.advance(10);
+    at(scene.all, 1).restart();
+
+    expect(await holder.run(() => lock.release())).to.equal(true);
   });
 
   it('keeps its shared lock although another reader is back on a restarted node first', async () => {
