@@ -6,6 +6,7 @@ import {Machine} from 'holdfast/testing';
 
 import {KEY} from '../support/memory-nodes.js';
 import {at} from '../support/nodes.js';
+import {rejectionOf} from '../support/rejection.js';
 import {Scene} from './support/takeovers.js';
 
 describe('a holder whose new master has the lock of an earlier thief', () => {
@@ -124,6 +125,21 @@ describe('the pause', () => {
 
       expect(await scene.waitMsOf(process), `after ${crashAfterMs} ms`).to.be.at.least(10_000);
     }
+  });
+
+  it('is named to a caller that asks once, although a caller with a shorter TTL is past it', async () => {
+    const [holder, process] = [
+      await scene.runningProcess(),
+      await scene.runningProcess({timeoutMs: 3000}),
+    ];
+    await holder.acquire();
+    scene.redis.restart();
+    void process.machine.run(() => process.locker.tryAcquire('a', {ttlMs: 1000, timeoutMs: 5000}));
+    await scene.clock.advance(2000);
+
+    const error = await process.run((locker) => rejectionOf(locker.tryAcquire('a')));
+
+    expect(String(error)).to.include('RECOVERING');
   });
 
   it('runs `ifUnavailable` for a permit on independent nodes', async () => {
