@@ -203,7 +203,7 @@ describe('once, in virtual time,', () => {
     const ttls = ['a', 'awaited'].map((name) => redis.send('PTTL', [`{lock:${name}}:result`]));
     const [short, long] = await Promise.all(ttls);
 
-    expect(short).to.be.within(4900, 5000);
+    expect(short).to.be.within(14_900, 15_000);
     expect(long, 'a process that waits may be stopped').to.be.within(59_900, 60_000);
     expect(await other.run(async () => waiting)).to.equal('first');
   });

@@ -277,6 +277,22 @@ describe('the pause', () => {
     expect(scene.clock.monotonic() - since).to.be.below(2 * AT_ONCE_MS);
   });
 
+  it('keeps the result of `once` for a caller that cannot enter the wait queue', async () => {
+    const [runner, waiter] = [await scene.runningProcess(), await scene.runningProcess()];
+    let waiting: Promise<string> | undefined;
+
+    await runner.run((locker) =>
+      locker.once('a', async () => {
+        scene.redis.failOver({data: scene.redis.snapshot()});
+        waiting = waiter.machine.run(() => waiter.locker.once('a', () => 'second'));
+        await runner.machine.sleep(100);
+        return 'first';
+      }),
+    );
+
+    expect(await waiter.run(async () => waiting)).to.equal('first');
+  });
+
   it('delays a leader, and does not end its campaign', async () => {
     const process = await scene.runningProcess();
     scene.redis.restart();
