@@ -3,6 +3,7 @@ import {Redlock} from 'holdfast/redlock';
 import {Redis} from 'ioredis';
 
 import {newName} from '../support/names.js';
+import {NO_PAUSE} from '../support/no-pause.js';
 import {at} from '../support/nodes.js';
 import {startSentinel, type SentinelGroup} from '../support/servers/start-sentinel.js';
 import {until} from '../support/until.js';
@@ -64,7 +65,7 @@ describe('holdfast/redlock on Sentinel', () => {
 
   it('takes its first lock from the new master after a planned failover', async () => {
     await client.connect();
-    const redlock = new Redlock([client]);
+    const redlock = new Redlock([client], NO_PAUSE);
     await untilListeners(1);
     await until(async () => (await sentinel.call('SENTINEL', 'FAILOVER', group.name)) === 'OK');
     const promoted = new Redis(group.replica.url).on('error', () => {});

@@ -1,3 +1,5 @@
+import {ANY_MASTER} from '#internal/protocol/recovery.js';
+import {CHECKED_SCRIPTS} from '#internal/redis/node/recovery/checked-scripts.js';
 import {expect} from 'chai';
 import * as fc from 'fast-check';
 
@@ -19,8 +21,12 @@ type LockCall = readonly [
   args: readonly string[],
 ];
 
-const textOf = (name: string): string =>
-  Object.entries(scripts).find(([each]) => each === name)?.[1].text ?? '';
+/** Returns the arguments of `EVAL`. */
+function argumentsOf([name, keys, args]: LockCall): string[] {
+  const [, script] = Object.entries(scripts).find(([each]) => each === name) ?? expect.fail(name);
+  const masters = CHECKED_SCRIPTS.has(script) ? [ANY_MASTER] : [];
+  return [script.text, String(keys.length), ...keys, ...args, ...masters];
+}
 
 /** Removes the remaining TTL from a reply. */
 const withoutTime = (reply: unknown): unknown =>
@@ -41,8 +47,8 @@ describe('an in-memory node and a server', () => {
         [...TTLS, by, '16', 'g?'],
       ]),
       token.map((by): LockCall => ['awaitRelease', [LOCK, QUEUE], [by, 'n?', '']]),
-      token.map((by): LockCall => ['extend', [LOCK], ['60000', by]]),
-      token.map((by): LockCall => ['release', [LOCK, QUEUE], [by]]),
+      token.map((by): LockCall => ['extend', [LOCK, FENCE], [...TTLS, by]]),
+      token.map((by): LockCall => ['release', [LOCK, QUEUE, FENCE], [by]]),
       fc
         .tuple(token, fence, fence)
         .map(([by, from, to]): LockCall => ['raise', [LOCK, FENCE], ['120000', by, from, to]]),
@@ -56,20 +62,28 @@ describe('an in-memory node and a server', () => {
           [LOCK, FENCE, READERS, QUEUE],
           [...TTLS, by, ...permits],
         ]),
-      token.map((by): LockCall => ['extendShared', [LOCK, READERS], ['60000', by]]),
+      fc
+        .tuple(token, fence)
+        .map(([by, last]): LockCall => ['reclaim', [LOCK, FENCE], [...TTLS, by, last]]),
+      fc
+        .tuple(token, fence)
+        .map(([by, last]): LockCall => [
+          'reclaimShared',
+          [LOCK, FENCE, READERS],
+          ['60000', by, last],
+        ]),
+      token.map((by): LockCall => ['extendShared', [LOCK, READERS, FENCE], [...TTLS, by]]),
       token.map((by): LockCall => ['releaseShared', [LOCK, READERS, QUEUE], [by]]),
     );
     await fc.assert(
       fc.asyncProperty(fc.array(call, {minLength: 5, maxLength: 30}), async (calls) => {
         await both.same('FLUSHALL');
         await both.same('SET', FENCE, AHEAD_OF_CLOCK);
-        for (const [name, keys, args] of calls) {
+        for (const each of calls) {
           const replies = await Promise.all(
-            both.clients.map((client) =>
-              client.send('EVAL', [textOf(name), String(keys.length), ...keys, ...args]),
-            ),
+            both.clients.map((client) => client.send('EVAL', argumentsOf(each))),
           );
-          expect(withoutTime(replies[1]), name).to.deep.equal(withoutTime(replies[0]));
+          expect(withoutTime(replies[1]), each[0]).to.deep.equal(withoutTime(replies[0]));
           await both.same('MGET', LOCK, FENCE);
           await both.same('HKEYS', QUEUE);
           await both.same('ZCARD', READERS);

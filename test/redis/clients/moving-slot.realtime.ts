@@ -1,4 +1,5 @@
 import {fenceKey, queueKey} from '#internal/protocol/keys.js';
+import {meetMaster} from '#internal/redis/scripts.generated.js';
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {Cluster, Redis} from 'ioredis';
@@ -174,8 +175,9 @@ describe('a Cluster client that sends a script again after a restart, behind lat
       isCluster: true,
       async send(command: string, args: string[]) {
         const isPing = args[0] === 'return 1';
+        const isMeeting = args[0] === meetMaster.text;
         if (command.startsWith('EVAL') && !isPing) {
-          keyCounts.push(args[1] ?? '');
+          if (!isMeeting) keyCounts.push(args[1] ?? '');
           await restarted;
         }
         const reply = await redis.call(command, args);

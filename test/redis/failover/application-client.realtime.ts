@@ -5,6 +5,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 
 import {ioredisPackages} from '../../support/clients/packages.js';
 import {concurrentTests} from '../../support/concurrent-tests.js';
+import {NO_PAUSE} from '../../support/no-pause.js';
 import {rejectionOf} from '../../support/rejection.js';
 import {startProxy} from '../../support/servers/proxy.js';
 import {startRedis} from '../../support/servers/start-redis.js';
@@ -420,7 +421,7 @@ async function startScene(
     ...options,
   });
   client.on('error', () => {});
-  const locker = new Locker(client);
+  const locker = new Locker(client, NO_PAUSE);
   const stop = async (): Promise<void> => {
     await locker.close();
     for (const each of [client, onNext]) each.disconnect();

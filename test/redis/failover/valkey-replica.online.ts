@@ -7,6 +7,7 @@ import {mock} from 'node:test';
 
 import {closing} from '../../support/clients/closing.js';
 import {nodeRedisPackages, type NodeRedisPackage} from '../../support/clients/packages.js';
+import {NO_PAUSE} from '../../support/no-pause.js';
 import {at} from '../../support/nodes.js';
 import {rejectionOf} from '../../support/rejection.js';
 import {installed, type RedisSource} from '../../support/servers/find-redis.js';
@@ -47,7 +48,7 @@ describe('a Cluster of Valkey 9.1', () => {
       using _ = closing(() => client.destroy());
       // Each locker has to find the master by itself.
       await using holder = new Locker(client, {ttlMs: 60_000});
-      await using trier = new Locker(client);
+      await using trier = new Locker(client, NO_PAUSE);
       await using counter = new Locker(client);
       const replica = at(group.replicas, 0);
 

@@ -10,6 +10,7 @@ import {connecting} from '../../support/clients/clients.js';
 import {concurrentTests} from '../../support/concurrent-tests.js';
 import {Contender} from '../../support/contender.js';
 import {Deferred} from '../../support/deferred.js';
+import {NO_PAUSE} from '../../support/no-pause.js';
 import {at} from '../../support/nodes.js';
 import {startClusterGroup} from '../../support/servers/group.js';
 import {majorVersion} from '../../support/servers/major-version.js';
@@ -39,7 +40,7 @@ const FEATURES: Readonly<Record<string, Feature>> = {
 async function lineUpAllLibraries(scene: ShardScene) {
   const held = await (await scene.locker()).acquire(NAME);
   const lockers = await Promise.all(
-    connecting.map((library) => scene.locker({...SHARDED, library})),
+    connecting.map((library) => scene.locker({...SHARDED, ...NO_PAUSE, library})),
   );
   const {order} = await scene.lineUp(NAME, lockers);
   await scene.untilSharded(NAME, lockers.length);

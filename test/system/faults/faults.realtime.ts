@@ -234,16 +234,16 @@ describe('a locker on one node', () => {
     expect(await lock.release()).to.equal(true);
   });
 
-  it('loses a lock when the server restarts empty, and keeps it when the server restarts with its data', async () => {
-    const lost = await locker.acquire(newName(), {ttlMs: 900});
-    await nodes.server(0).restart();
-    await until(() => lost.signal.aborted);
-    const kept = await locker.acquire(newName());
+  it('keeps a lock when the server restarts, with its data or empty', async () => {
+    const name = newName();
+    const lock = await locker.acquire(name, {ttlMs: 60_000});
 
-    await nodes.server(0).restart({keepData: true});
-    await until(async () => (await rejectionOf(kept.extend())) === undefined);
+    for (const keepData of [true, false]) {
+      await nodes.server(0).restart({keepData});
+      await until(async () => (await rejectionOf(lock.extend())) === undefined);
+      expect(await nodes.get(keyOf(name))).to.deep.equal([lock.token]);
+    }
 
-    expect(await lost.release()).to.equal(false);
-    expect(await kept.release()).to.equal(true);
+    expect(await lock.release()).to.equal(true);
   });
 });

@@ -3,6 +3,7 @@ import {Locker} from 'holdfast';
 import {Redis} from 'ioredis';
 import {inspect} from 'node:util';
 
+import {NO_PAUSE} from '../../support/no-pause.js';
 import type {RedisServer} from '../../support/servers/redis-server.js';
 import {startRedis} from '../../support/servers/start-redis.js';
 import {rejectionOf} from '../../support/rejection.js';
@@ -78,7 +79,7 @@ describe('a locker whose Redis is not there', () => {
   });
 
   it('warns again of the next outage', async () => {
-    await using locker = new Locker(redis, {timeoutMs: Infinity});
+    await using locker = new Locker(redis, {...NO_PAUSE, timeoutMs: Infinity});
     for (const count of [1, 2]) {
       await server.kill();
       const waiting = locker.using('a', () => 'a');

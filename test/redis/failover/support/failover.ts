@@ -3,6 +3,7 @@ import {setTimeout as pass} from 'node:timers/promises';
 
 import type {Library, Opened} from '../../../support/clients/clients.js';
 import {closing} from '../../../support/clients/closing.js';
+import {NO_PAUSE} from '../../../support/no-pause.js';
 import {until} from '../../../support/until.js';
 import {newCounters, now, type Counter, type Tally} from './counter.js';
 import {FAULTS, lagMs, type Fault, type FaultName} from './faults.js';
@@ -64,7 +65,7 @@ export async function failOver(library: Library, task: FailoverOptions): Promise
   const start = task.topology === 'Cluster' ? startClusterGroup : startServerGroup;
   await using group = await start(task.count);
   const opened = await library.open(group.place);
-  await using first = new Locker(opened.client, {ttlMs: TTL_MS, ...task.options});
+  await using first = new Locker(opened.client, {...NO_PAUSE, ttlMs: TTL_MS, ...task.options});
   // Other scenes open their clients meanwhile, which can block the process for over `TTL_MS`.
   await first.using('warm-up', {ttlMs: 30_000}, () => {});
   const counters = newCounters();
@@ -99,7 +100,7 @@ export async function failOver(library: Library, task: FailoverOptions): Promise
   const ending = fault.end?.(group);
 
   const other = await library.open(group.placeOf(promoted));
-  await using second = new Locker(other.client, {ttlMs: TTL_MS});
+  await using second = new Locker(other.client, {...NO_PAUSE, ttlMs: TTL_MS});
   counting.push(keepCounting(counters, second, other, end.signal));
   const taken = new Map<string, Lock>();
   const doubles = new Set<string>();

@@ -5,6 +5,7 @@ import {Redis} from 'ioredis';
 import type {Library} from '../../../support/clients/clients.js';
 import {atLeastOne, SENTINEL_NAME} from '../../../support/clients/place.js';
 import {newName} from '../../../support/names.js';
+import {NO_PAUSE} from '../../../support/no-pause.js';
 import {at} from '../../../support/nodes.js';
 import {haveReplicated} from '../../../support/servers/start-replicated.js';
 import {startSentinel} from '../../../support/servers/start-sentinel.js';
@@ -47,7 +48,7 @@ export async function expectLocksSurvive(
     return promoted !== undefined;
   });
   const startedAt = performance.now();
-  await using rival = new Locker(promoted ?? expect.fail('nobody was promoted'));
+  await using rival = new Locker(promoted ?? expect.fail('nobody was promoted'), NO_PAUSE);
   const taken: string[] = [];
   await until(async () => {
     for (const [index, name] of names.entries()) {

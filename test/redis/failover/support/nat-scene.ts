@@ -4,6 +4,7 @@ import {Redis} from 'ioredis';
 import type {RedisSentinelType} from 'redis';
 
 import type {NodeRedisPackage} from '../../../support/clients/packages.js';
+import {NO_PAUSE} from '../../../support/no-pause.js';
 import {startProxy} from '../../../support/servers/proxy.js';
 import type {RedisServer} from '../../../support/servers/redis-server.js';
 import {startRedis} from '../../../support/servers/start-redis.js';
@@ -31,7 +32,7 @@ interface Scene extends AsyncDisposable {
 
 /** Resolves to a locker that has been used, and listens to the sentinel. */
 export async function listeningLocker({client, sentinel}: Scene): Promise<Locker> {
-  const locker = new Locker(client);
+  const locker = new Locker(client, NO_PAUSE);
   await locker.using('first', () => {});
   await until(() => sentinel.isListenedTo());
   return locker;

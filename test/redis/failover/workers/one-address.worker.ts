@@ -5,6 +5,7 @@ import {Locker, type SupportedClient} from 'holdfast';
 import {setTimeout as pass} from 'node:timers/promises';
 
 import {ioredisPackages, nodeRedisPackages} from '../../../support/clients/packages.js';
+import {NO_PAUSE} from '../../../support/no-pause.js';
 import {treatUnexpectedAsUnhandled} from '../../../support/unhandled-rejections.js';
 import {newCounters, now, type Increment} from '../support/counter.js';
 
@@ -44,7 +45,7 @@ async function connect({url, library, reconnectsOnError}: Contender): Promise<Su
 }
 
 const client = await connect(JSON.parse(process.argv[2] ?? '') as Contender);
-const locker = new Locker(client);
+const locker = new Locker(client, NO_PAUSE);
 const counters = newCounters();
 process.stdin.resume();
 
