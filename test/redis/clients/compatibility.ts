@@ -4,16 +4,13 @@ import {once} from 'node:events';
 import {text} from 'node:stream/consumers';
 import {fileURLToPath} from 'node:url';
 
-import {installed} from '../../support/servers/find-redis.js';
+import {installed, TESTED_SERVERS} from '../../support/servers/find-redis.js';
 import {removeForeignAddresses} from '../../support/servers/foreign-addresses.js';
 import type {Report} from './workers/check-all.worker.js';
 
 removeForeignAddresses();
 
 const WORKER = fileURLToPath(new URL('workers/check-all.worker.js', import.meta.url));
-
-/** The oldest and the newest of the supported servers, and one between them. */
-const SERVERS = ['redis-server=6.2', 'redis-server=7', 'redis-server=8', 'valkey-server=9'];
 
 type Column = {
   readonly title: string;
@@ -59,7 +56,7 @@ function notesOf(columns: readonly Column[]): readonly string[] {
 }
 
 const columns: Column[] = [];
-for (const spec of SERVERS) columns.push(await test(spec));
+for (const spec of TESTED_SERVERS) columns.push(await test(spec));
 
 const failures = notesOf(columns);
 process.stdout.write(`${[tableOf(columns), ...failures].join('\n')}\n`);

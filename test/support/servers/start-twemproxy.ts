@@ -11,6 +11,13 @@ import {startReaper} from './reaper.js';
 
 const host = '127.0.0.1';
 
+/** The options of ioredis without which it sends `HELLO`, `INFO` or `CLIENT`, and twemproxy hangs up. */
+export const FOR_TWEMPROXY = {
+  protocol: 2,
+  enableReadyCheck: false,
+  disableClientInfo: true,
+} as const;
+
 export interface TwemproxyOptions {
   /** Whether keys with the same hash tag go to the same server. */
   readonly hasHashTags: boolean;
