@@ -179,15 +179,15 @@ export async function behindOneAddress(
 async function startWithSentinel(): Promise<Forgetful> {
   const group = await startSentinel(SENTINEL_NAME, PATIENCE_MS);
   const {master, replica, sentinels} = group;
-  const ask = (sentinel: RedisServer, command: string, ...args: string[]): Promise<unknown> =>
-    call(sentinel, 'SENTINEL', command, SENTINEL_NAME, ...args);
   // The first sentinel leads, which is the one that the clients ask first.
   const leader = at(sentinels, 0);
+  const ask = (command: string, ...args: string[]): Promise<unknown> =>
+    call(leader, 'SENTINEL', command, SENTINEL_NAME, ...args);
   // The short timeout of other tests could abort the failover on a busy machine.
-  await ask(leader, 'SET', 'failover-timeout', `${PATIENCE_MS}`);
+  await ask('SET', 'failover-timeout', `${PATIENCE_MS}`);
 
   const roles: Roles = {
-    promote: () => until(async () => (await ask(leader, 'FAILOVER')) === 'OK', PATIENCE_MS),
+    promote: () => until(async () => (await ask('FAILOVER')) === 'OK', PATIENCE_MS),
     async rejoin(former, next) {
       await follow(former, next);
       await until(() => knowsAll(leader, SENTINEL_NAME, 1), PATIENCE_MS);
@@ -227,13 +227,14 @@ async function startClusterWithReplica(args: readonly string[] = []): Promise<Fo
 const follow = (replica: RedisServer, {host, port}: Address): Promise<unknown> =>
   call(replica, 'REPLICAOF', host, `${port}`);
 
+const infoOf = async (server: RedisServer): Promise<string> =>
+  String(await call(server, 'INFO', 'replication'));
+
+const offsetOf = async (server: RedisServer): Promise<number> =>
+  Number(/master_repl_offset:(\d+)/.exec(await infoOf(server))?.[1]);
+
 /** Resolves when the replica has all that its master has written so far. */
 async function untilCaughtUp(master: RedisServer, replica: RedisServer): Promise<void> {
-  const infoOf = async (server: RedisServer): Promise<string> =>
-    String(await call(server, 'INFO', 'replication'));
-  const offsetOf = async (server: RedisServer): Promise<number> =>
-    Number(/master_repl_offset:(\d+)/.exec(await infoOf(server))?.[1]);
-
   await until(async () => (await infoOf(replica)).includes('master_link_status:up'), PATIENCE_MS);
   const written = await offsetOf(master);
   await until(async () => (await offsetOf(replica)) >= written, PATIENCE_MS);

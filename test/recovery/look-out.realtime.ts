@@ -1,0 +1,69 @@
+import {expect} from 'chai';
+import {Locker, type SupportedClient} from 'holdfast';
+import {mock} from 'node:test';
+
+import {connectingTo} from '../support/clients/clients.js';
+import {closing} from '../support/clients/closing.js';
+import {places, type Place} from '../support/clients/place.js';
+import {call} from '../support/servers/group.js';
+import {sweepOfClients} from '../support/sweeps.js';
+import {until} from '../support/until.js';
+
+/** Notes the timers that the look-out sets from now on. */
+function watchTimers(): Disposable & {readonly pending: () => readonly NodeJS.Timeout[]} {
+  const {mock: spy} = mock.method(globalThis, 'setTimeout');
+  const pending = (): NodeJS.Timeout[] =>
+    spy.calls
+      .filter(({stack}) => String(stack.stack).includes('LookOut'))
+      .flatMap(({result}) => result ?? [])
+      .filter((timer) => Reflect.get(timer, '_destroyed') === false);
+  return {...closing(() => spy.restore()), pending};
+}
+
+const onMasters = ({masters}: Place, ...command: [string, ...string[]]): Promise<unknown[]> =>
+  Promise.all(masters.map(({host, port}) => call({url: `redis://${host}:${port}`}, ...command)));
+
+/** Makes a client connect again, and resolves when the masters have what it has sent at once. */
+async function reconnect(client: SupportedClient, place: Place): Promise<void> {
+  const redis = client as unknown as {get(key: string): Promise<unknown>};
+  await onMasters(place, 'CONFIG', 'RESETSTAT');
+  await onMasters(place, 'CLIENT', 'KILL', 'TYPE', 'normal');
+  for (let request = 0; request < 2; request += 1) {
+    await until(async () => (await redis.get('a')) === null);
+  }
+}
+
+const hasRunScript = async (place: Place): Promise<boolean> =>
+  String(await onMasters(place, 'INFO', 'commandstats')).includes('cmdstat_eval');
+
+for (const {topology, start} of places) {
+  describe(`the look-out for a new master of a ${topology}`, () => {
+    let place: Place;
+
+    before(async () => {
+      place = await start();
+    });
+
+    after(() => place?.stop());
+
+    for (const library of sweepOfClients(connectingTo(topology))) {
+      it(`keeps no process alive, and ends at \`close\`, with ${library.name}`, async () => {
+        const {client, close} = await library.open(place);
+        using _ = closing(close);
+        using timers = watchTimers();
+        const locker = new Locker(client);
+        await locker.using('a', () => {});
+        await reconnect(client, place);
+
+        // A client either reports its reconnects, or is polled.
+        await until(async () => timers.pending().length > 0 || (await hasRunScript(place)));
+        expect(timers.pending().filter((timer) => timer.hasRef())).to.have.lengthOf(0);
+        await locker.close();
+
+        expect(timers.pending()).to.have.lengthOf(0);
+        await reconnect(client, place);
+        expect(await hasRunScript(place)).to.equal(false);
+      });
+    }
+  });
+}
