@@ -2,10 +2,12 @@ import {expect} from 'chai';
 
 import {check, type Findings} from './check.js';
 import type {Entry, Event} from './history.js';
+import {PERMITS} from './resources.js';
 import {violations} from './violations.js';
 
 /** A critical section in an invented history. */
 interface FakeSection {
+  readonly resource?: string;
   readonly from: number;
   /** When a check confirmed for the last time that the lock was held. */
   readonly heldAt?: number;
@@ -19,9 +21,9 @@ const at = (time: number, event: Event): Entry => ({at: time, ...event});
 
 /** Returns the history of a process that holds the lock once. */
 function holding(section: string, fake: FakeSection): Entry[] {
-  const {from, heldAt, lostAt, until, fence, isExpired = false} = fake;
+  const {resource = 'one', from, heldAt, lostAt, until, fence, isExpired = false} = fake;
   return [
-    at(0, {type: 'acquire', section, resource: 'one', isLast: false}),
+    at(0, {type: 'acquire', section, resource, isLast: false}),
     at(from, {type: 'acquired', section, checkedAt: from - 1, isExpired, ...(fence && {fence})}),
     ...(heldAt === undefined ? [] : [at(heldAt, {type: 'held', section})]),
     ...(lostAt === undefined ? [] : [at(lostAt, {type: 'lost', section})]),
@@ -37,9 +39,17 @@ interface FakeRun {
   readonly unguarded?: readonly string[];
   readonly guarded?: readonly string[];
   readonly killed?: readonly string[];
+  readonly crashedAt?: readonly number[];
 }
 
-const findingsOf = ({a, b = [], unguarded = [], guarded = [], killed = []}: FakeRun): Findings =>
+const findingsOf = ({
+  a,
+  b = [],
+  unguarded = [],
+  guarded = [],
+  killed = [],
+  crashedAt = [],
+}: FakeRun): Findings =>
   check({
     histories: new Map([
       ['a', a],
@@ -48,6 +58,7 @@ const findingsOf = ({a, b = [], unguarded = [], guarded = [], killed = []}: Fake
     writes: [{resource: 'one', unguarded, guarded}],
     killed: new Set(killed),
     ttlMs: 1000,
+    crashedAt,
   });
 
 /** Counts the expired locks of a process that was paused, and checked its lock at 1999. */
@@ -61,12 +72,15 @@ const violationsOf = (
   options: {isBroken?: boolean; forgets?: boolean} = {},
 ): string[] =>
   violations(
-    {...findingsOf(fake), crashes: [], keysLeft: 0, keysLeaked: 0},
+    {...findingsOf(fake), crashes: [], takeovers: 0, keysLeft: 0, keysLeaked: 0},
     {ttlMs: 1000, isBroken: options.isBroken ?? false, forgetsCounters: options.forgets ?? false},
   );
 
 const first = holding('a:1', {from: 100, heldAt: 190, until: 200, fence: 1});
 const second = holding('b:1', {from: 210, heldAt: 290, until: 300, fence: 2});
+
+const permit = (section: string, from: number, heldAt: number): Entry[] =>
+  holding(section, {resource: PERMITS, from, heldAt, until: heldAt + 1});
 
 /** Returns the history of a process that cannot acquire the lock. */
 const failed = (isLast: boolean): Entry[] => [
@@ -89,6 +103,24 @@ describe('the checker of histories', () => {
       {resource: 'one', first: 'a:1', second: 'b:1', ms: 50},
     ]);
     expect(violationsOf({a, b: second}).join()).to.include('two holders');
+  });
+
+  it('accepts as many holders of permits as the semaphore has, and finds one more', () => {
+    const a = [...permit('a:1', 100, 400), ...permit('a:2', 110, 250)];
+
+    expect(violationsOf({a, b: permit('b:1', 260, 300)})).to.deep.equal([]);
+    expect(findingsOf({a, b: permit('b:1', 210, 300)}).overlaps).to.deep.equal([
+      {resource: PERMITS, first: 'a:2', second: 'b:1', ms: 40},
+    ]);
+  });
+
+  it('counts the sections that were running at a crash, and the locks that were lost', () => {
+    const a = holding('a:1', {from: 100, lostAt: 150, until: 160, fence: 1});
+    const missed = at(301, {type: 'released', section: 'b:1', isUnconfirmed: true});
+
+    const findings = findingsOf({a, b: second, crashedAt: [120, 130, 200]});
+    expect(findings).to.include({sectionsAtCrash: 1, lostLocks: 1});
+    expect(findingsOf({a, b: [...second, missed]}).unconfirmedReleases).to.equal(1);
   });
 
   it('finds a holder that is killed during the section of another one', () => {
@@ -205,6 +237,7 @@ describe('the checker of histories', () => {
     const outcome = {
       ...findingsOf({a: first}),
       crashes: ['a ended with 1'],
+      takeovers: 0,
       keysLeft: 2,
       keysLeaked: 2,
     };

@@ -2,6 +2,7 @@ import {Timing} from '#internal/lease/timing.js';
 
 import {TURN_MS, type Entry} from './history.js';
 import type {Writes} from './ledger.js';
+import {capacityOf} from './resources.js';
 import {heldIn, sectionsOf, type Held, type Section} from './sections.js';
 
 /** The recorded data of a run. */
@@ -11,6 +12,8 @@ export interface RunRecord {
   /** The processes that were killed on purpose. */
   readonly killed: ReadonlySet<string>;
   readonly ttlMs: number;
+  /** When a master was killed that another master has then replaced. */
+  readonly crashedAt: readonly number[];
 }
 
 /** A fault between two sections, and how long it lasted. */
@@ -25,13 +28,19 @@ export interface Incident {
 export interface Findings {
   /** The number of sections in which the lock was held. */
   readonly sections: number;
+  /** The number of sections during which a master was killed. */
+  readonly sectionsAtCrash: number;
+  /** The number of sections whose holder was told that it has lost the lock. */
+  readonly lostLocks: number;
+  /** The number of other sections whose release has not found the lock, or has got no reply in time. */
+  readonly unconfirmedReleases: number;
   /** The number of failed acquisitions, by the name of the error. */
   readonly failedAcquisitions: ReadonlyMap<string, number>;
   /** The number of failed releases, by the name of the error. */
   readonly releaseErrors: ReadonlyMap<string, number>;
   /** The longest time between two acquisitions of a lock. */
   readonly longestGapMs: number;
-  /** Sections that overlapped: both clients held the lock. */
+  /** Sections that overlapped: more clients held the resource than it has room for. */
   readonly overlaps: readonly Incident[];
   /** The first client was notified of the loss after the second had started. The time for which it was paused does not count. */
   readonly lateNotifications: readonly Incident[];
@@ -53,19 +62,25 @@ export interface Findings {
 }
 
 /** Finds the faults in the recorded data of a run. */
-export function check({histories, writes, killed, ttlMs}: RunRecord): Findings {
+export function check({histories, writes, killed, ttlMs, crashedAt}: RunRecord): Findings {
   const all = [...histories].flatMap(([process, history]) => sectionsOf(process, history));
   const held = heldIn(all);
   const resources = [...new Set(held.map(({resource}) => resource))];
   const byResource = resources.map((name) => held.filter(({resource}) => resource === name));
+  const exclusive = byResource.filter(([first]) => capacityOf(first?.resource ?? '') === 1);
   const living = all.filter(({process}) => !killed.has(process));
   return {
     sections: held.length,
+    sectionsAtCrash: held.filter((each) => crashedAt.some((at) => isRunningAt(each, at))).length,
+    lostLocks: held.filter(({lostAt}) => lostAt !== undefined).length,
+    unconfirmedReleases: held.filter(
+      ({lostAt, isUnconfirmed}) => lostAt === undefined && isUnconfirmed,
+    ).length,
     failedAcquisitions: count(all.map(({error}) => error)),
     releaseErrors: count(all.map(({releaseError}) => releaseError)),
     longestGapMs: Math.max(0, ...byResource.flatMap((sections) => gaps(sections))),
     overlaps: byResource.flatMap((sections) => overlaps(sections)),
-    lateNotifications: byResource.flatMap((sections) => lateNotifications(sections, histories)),
+    lateNotifications: exclusive.flatMap((sections) => lateNotifications(sections, histories)),
     inversions: byResource.flatMap((sections) => inversions(sections)),
     staleWrites: sum(writes, ({unguarded}) => stale(unguarded, held)),
     staleGuardedWrites: sum(writes, ({guarded}) => stale(guarded, held)),
@@ -81,6 +96,9 @@ export function check({histories, writes, killed, ttlMs}: RunRecord): Findings {
       .flatMap((entry) => (entry.type === 'unhandled' ? [entry.text] : [])),
   };
 }
+
+const isRunningAt = ({acquiredAt, releaseAt = Infinity}: Held, at: number): boolean =>
+  acquiredAt < at && at < releaseAt;
 
 const isStuck = ({failedAt, acquiredAt, releasedAt}: Section): boolean =>
   failedAt === undefined && (acquiredAt === undefined || releasedAt === undefined);
@@ -130,14 +148,16 @@ const incident = (first: Held, second: Held, ms: number): Incident => ({
  * reply and after the start of the last check is not counted.
  */
 function overlaps(sections: readonly Held[]): Incident[] {
-  return sections.flatMap((second, index) =>
-    sections.slice(0, index).flatMap((first) => {
+  return sections.flatMap((second, index) => {
+    const beside = sections.slice(0, index).flatMap((first) => {
       const until = first.lastHeldAt ?? -Infinity;
       if (second.acquiredAt >= until || first.acquiredAt > second.checkedAt) return [];
       const ms = Math.min(until, second.lastHeldAt ?? second.acquiredAt) - second.acquiredAt;
       return [incident(first, second, Math.max(0, ms))];
-    }),
-  );
+    });
+    // The holders that stay longest are within the capacity, together with the newcomer.
+    return beside.toSorted((a, b) => b.ms - a.ms).slice(capacityOf(second.resource) - 1);
+  });
 }
 
 function lateNotifications(

@@ -7,17 +7,15 @@ import {treatUnexpectedAsUnhandled} from '../../support/unhandled-rejections.js'
 import {Recorder, TURN_MS} from './history.js';
 import {write} from './ledger.js';
 import {machineNow} from './machine-now.js';
-import type {Held} from './subject.js';
+import {capacityOf, lastTimeoutMs} from './resources.js';
+import type {Held, SubjectOptions} from './subject.js';
 import {SUBJECTS} from './subjects.js';
 
-export interface Task {
+export interface Task extends SubjectOptions {
   readonly name: string;
   readonly subject: string;
-  readonly version: string | undefined;
-  readonly urls: readonly string[];
   readonly ledger: string;
   readonly resources: readonly string[];
-  readonly ttlMs: number;
   readonly seed: number;
   readonly history: string;
 }
@@ -32,7 +30,6 @@ export type Command =
   | {readonly type: 'step'; readonly ms: number};
 
 const TIMEOUT_MS = 4000;
-const LAST_TIMEOUT_MS = 12_000;
 const STEP_MS = 5;
 const WRITE_EACH = 4;
 
@@ -91,11 +88,17 @@ const nameOf = (error: unknown): string => {
 
 async function hold(held: Held, section: string, resource: string): Promise<void> {
   // Some sections rely on the notification alone, which shows whether it comes in time.
-  const isNotifiedOnly = held.onLost !== undefined && random() < 0.4;
+  const isExclusive = capacityOf(resource) === 1;
+  const isNotifiedOnly = isExclusive && held.onLost !== undefined && random() < 0.4;
   let isLost = false;
-  held.onLost?.(() => {
+  held.onLost?.((event) => {
     isLost = true;
-    recorder.note({type: 'lost', section});
+    const signal = event?.target;
+    recorder.note({
+      type: 'lost',
+      section,
+      ...(signal instanceof AbortSignal && {reason: String(signal.reason)}),
+    });
   });
   const until = machineNow() + holdMs();
   for (let step = 0; machineNow() < until; step += 1) {
@@ -105,10 +108,11 @@ async function hold(held: Held, section: string, resource: string): Promise<void
       return;
     }
     if (!isNotifiedOnly) recorder.note({type: 'held', section}, now);
-    if (step % WRITE_EACH === 0) await write(ledger, resource, section, held.fence);
+    const writes = isExclusive && step % WRITE_EACH === 0;
+    if (writes) await write(ledger, resource, section, held.fence);
     while (machineNow() < now + blockMs) for (let spin = 0; spin < 1e5; spin += 1);
     blockMs = 0;
-    if (step % WRITE_EACH !== 0) await sleep(STEP_MS);
+    if (!writes) await sleep(STEP_MS);
   }
 }
 
@@ -140,8 +144,8 @@ async function runSection(resource: string, timeoutMs: number, isLast: boolean):
     process.send?.({resource, isHolding: false});
     recorder.note({type: 'release', section});
     try {
-      await held.release();
-      recorder.note({type: 'released', section});
+      const isUnconfirmed = (await held.release()) === false;
+      recorder.note({type: 'released', section, isUnconfirmed});
     } catch (error) {
       recorder.note({type: 'released', section, error: nameOf(error)});
     }
@@ -154,7 +158,7 @@ async function runSections(resource: string): Promise<void> {
     const wasAcquired = await runSection(resource, TIMEOUT_MS, false);
     await sleep(wasAcquired ? random() * 10 : 20);
   }
-  await runSection(resource, LAST_TIMEOUT_MS, true);
+  await runSection(resource, lastTimeoutMs(task.ttlMs), true);
 }
 
 await Promise.all(task.resources.map((resource) => runSections(resource)));

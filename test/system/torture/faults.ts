@@ -2,6 +2,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 
 import {at} from '../../support/nodes.js';
 import type {Proxy} from '../../support/servers/proxy.js';
+import {machineNow} from './machine-now.js';
 import type {World} from './world.js';
 
 /** Injects a fault, and resolves when it is removed again, at the latest soon after the signal has aborted. */
@@ -41,6 +42,22 @@ export const restartAtOnce: Fault = async (world, signal) => {
   await world.pickHolder();
   await world.pick(world.nodes).restart();
   await waitFor(world, signal, 0.5, 1.5);
+};
+
+/** Kills the master of a setup, whose successor lacks the writes of up to one TTL. */
+export const replaceMaster: Fault = async (world, signal) => {
+  const {setup} = world;
+  if (setup === undefined) throw new TypeError('Expected a scenario with a setup');
+  await setup.fallBehind();
+  await waitFor(world, signal, 0.05, 1);
+  await world.pickHolder();
+  world.crashedAt.push(machineNow());
+  await setup.crash();
+  await waitFor(world, signal, 0, 0.15);
+  await setup.takeOver();
+  // Some masters are killed before their pause is over.
+  await waitFor(world, signal, 0.3, 1.5);
+  await setup.mend();
 };
 
 /** Flushes nodes: random ones, or always the first. */

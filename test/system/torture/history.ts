@@ -30,9 +30,15 @@ export type Event =
   /** A check has found that the lock is not held any more. */
   | {readonly type: 'notHeld'; readonly section: string}
   /** The library has reported the loss of the lock. */
-  | {readonly type: 'lost'; readonly section: string}
+  | {readonly type: 'lost'; readonly section: string; readonly reason?: string}
   | {readonly type: 'release'; readonly section: string}
-  | {readonly type: 'released'; readonly section: string; readonly error?: string}
+  | {
+      readonly type: 'released';
+      readonly section: string;
+      readonly error?: string;
+      /** Whether the release has resolved to `false`. */
+      readonly isUnconfirmed?: boolean;
+    }
   /** The process was paused or blocked, or did not get a processor. */
   | {readonly type: 'paused'; readonly until: number}
   /** An unhandled rejection or an uncaught exception. */

@@ -2,7 +2,7 @@ import {parseArgs} from 'node:util';
 
 import {removeForeignAddresses} from '../../support/servers/foreign-addresses.js';
 import {combinations, repeat} from './combinations.js';
-import {real} from './real.js';
+import {real, RUN_SETTINGS} from './real.js';
 import {SUBJECTS} from './subjects.js';
 import {virtual} from './virtual.js';
 
@@ -16,6 +16,9 @@ const {values} = parseArgs({
     seeds: {type: 'string'},
     subject: {type: 'string', default: 'ours'},
     scenario: {type: 'string'},
+    ttl: {type: 'string'},
+    takeovers: {type: 'string'},
+    build: {type: 'string'},
     peers: {type: 'boolean', default: false},
     combinations: {type: 'boolean', default: false},
     programs: {type: 'string'},
@@ -23,7 +26,10 @@ const {values} = parseArgs({
   },
 });
 
-function numberOf(name: 'minutes' | 'programs' | 'seed' | 'seeds', byDefault = 0): number {
+function numberOf(
+  name: 'minutes' | 'programs' | 'seed' | 'seeds' | 'takeovers' | 'ttl',
+  byDefault = 0,
+): number {
   const value = Number(values[name] ?? byDefault);
   if (Number.isFinite(value) && value >= 0) return value;
   throw new RangeError(`Expected \`--${name}\` to be a number from 0, got ${values[name]}`);
@@ -47,7 +53,10 @@ async function main(): Promise<boolean> {
     minutes: numberOf('minutes'),
     seed: Math.floor(numberOf('seed', Date.now() % 1_000_000)),
     subjects: values.peers ? Object.keys(SUBJECTS) : [values.subject],
-    scenario: values.scenario,
+    scenarios: values.scenario?.split(','),
+    ttlMs: numberOf('ttl', RUN_SETTINGS.ttlMs),
+    takeovers: numberOf('takeovers'),
+    build: values.build,
   });
 }
 

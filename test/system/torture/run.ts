@@ -11,6 +11,8 @@ import {World} from './world.js';
 export interface RunOptions {
   readonly scenario: Scenario;
   readonly subject: string;
+  /** The module of another version of holdfast, which the processes use in place of today's. */
+  readonly version?: string | undefined;
   /** The module of another version of holdfast, which every second process uses. */
   readonly otherVersion?: string;
   readonly seed: number;
@@ -34,8 +36,8 @@ const WAIT_QUEUE_TTL_MS = 2000;
 export async function run(options: RunOptions): Promise<Run> {
   const {scenario, seed, ttlMs, faultsMs} = options;
   const random = seededRandom(seed);
-  const {nodes = 3, breaks, forgetsCounters = false} = scenario;
-  await using world = await World.start({...options, nodes, random});
+  const {nodes = 3, setup, breaks, forgetsCounters = false} = scenario;
+  await using world = await World.start({...options, nodes, setup, random});
 
   await injectFor(faultsMs, scenario, world);
   const running = await world.finish();
@@ -43,9 +45,17 @@ export async function run(options: RunOptions): Promise<Run> {
   const keysLeaked = await keysLeftAfter(Math.max(ttlMs, WAIT_QUEUE_TTL_MS) * 1.5, world);
 
   const histories = world.histories();
-  const findings = check({histories, writes: await world.writes(), killed: world.killed(), ttlMs});
+  const {crashedAt} = world;
+  const writes = await world.writes();
+  const findings = check({histories, writes, killed: world.killed(), ttlMs, crashedAt});
   const crashes = [...world.crashes(), ...running.map((name) => `${name} did not exit`)];
-  const outcome: Outcome = {...findings, crashes, keysLeft, keysLeaked};
+  const outcome: Outcome = {
+    ...findings,
+    crashes,
+    takeovers: crashedAt.length,
+    keysLeft,
+    keysLeaked,
+  };
   const allowances = {ttlMs, isBroken: breaks !== undefined, forgetsCounters};
   return {...options, outcome, violations: violations(outcome, allowances), histories};
 }

@@ -1,3 +1,4 @@
+import type {SetupName} from '../../support/servers/forgetful.js';
 import * as faults from './faults.js';
 import type {Fault} from './faults.js';
 
@@ -9,6 +10,8 @@ export interface Scenario {
   readonly faults: readonly Fault[];
   /** @defaultValue 3 */
   readonly nodes?: number;
+  /** Servers in place of `nodes`, on which processes of holdfast also compete for permits and to lead. */
+  readonly setup?: SetupName;
   /** The assumption of the guarantees that is violated, if any. Then two holders are possible, but fencing tokens still grow. */
   readonly breaks?: string;
   /** Whether nodes lose fencing counters that are still needed. */
@@ -65,14 +68,31 @@ const WITHIN: readonly Scenario[] = [
   {name: 'client-clock', about: 'the system time of the holder jumps', faults: [faults.stepClient]},
 ];
 
+const takeover = (name: string, about: string, setup: SetupName): Scenario => ({
+  name,
+  about,
+  setup,
+  faults: [faults.replaceMaster],
+});
+
+/** These stay out of `mixed`, where a new process could be the first to meet an empty server. */
+const TAKEOVERS: readonly Scenario[] = [
+  {name: 'node-restarted', about: 'a node restarts empty at once', faults: [faults.restartAtOnce]},
+  takeover(
+    'crash-empty',
+    'the only server crashes, and has no snapshot',
+    'one server without a snapshot',
+  ),
+  takeover(
+    'crash-snapshot',
+    'the only server crashes, and loads an old snapshot',
+    'one server with an old snapshot',
+  ),
+  takeover('sentinel-failover', 'Sentinel promotes a replica that lags', 'Sentinel'),
+  takeover('cluster-failover', 'a Cluster promotes a replica that lags', 'a Cluster'),
+];
+
 const BREAKING: readonly Scenario[] = [
-  {
-    name: 'node-restarted',
-    about: 'a node restarts empty at once',
-    faults: [faults.restartAtOnce],
-    breaks: 'a quorum forgets',
-    forgetsCounters: true,
-  },
   {
     name: 'node-flushed',
     about: 'one of three nodes is flushed',
@@ -129,6 +149,7 @@ export const SCENARIOS: readonly Scenario[] = [
       faults.blockLoop,
     ],
   },
+  ...TAKEOVERS,
   ...BREAKING,
 ];
 

@@ -8,6 +8,10 @@ interface Sum {
   runs: number;
   seconds: number;
   sections: number;
+  takeovers: number;
+  sectionsAtCrash: number;
+  lostLocks: number;
+  unconfirmedReleases: number;
   failedAcquisitions: number;
   releaseErrors: number;
   longestGapMs: number;
@@ -57,6 +61,16 @@ const TABLES: readonly Table[] = [
       hasFences ? `${staleWrites} / ${staleGuardedWrites}` : String(staleWrites),
   },
   {
+    title: 'Lost locks',
+    text: 'How many sections were told that they have lost their lock, and how many others had a release that resolved to `false` (unconfirmed). If masters were replaced: how often, and how many sections were running then.',
+    cell: (sum) =>
+      [
+        `${sum.lostLocks} of ${sum.sections}`,
+        ...some(sum.unconfirmedReleases, 'unconfirmed'),
+        ...some(sum.takeovers, `takeovers in ${sum.sectionsAtCrash} sections`),
+      ].join(', '),
+  },
+  {
     title: 'Work done',
     text: 'Sections per second, the share of acquisitions that failed, and the longest time in which nobody acquired a lock.',
     cell: ({sections, seconds, failedAcquisitions, longestGapMs}) =>
@@ -68,9 +82,10 @@ const TABLES: readonly Table[] = [
   },
   {
     title: 'Other faults',
-    text: 'Locks that had expired when they were returned (expired; not counted if a stall of the machine explains it), releases that threw, unhandled errors, calls that never ended, failed acquisitions after the faults, crashes, and lock keys that remained when the last client had ended (left) and 1.5 × TTL later (leaked).',
+    text: 'Fencing tokens that have not grown (out of order), locks that had expired when they were returned (expired; not counted if a stall of the machine explains it), releases that threw, unhandled errors, calls that never ended, failed acquisitions after the faults, crashes, and lock keys that remained when the last client had ended (left) and 1.5 × TTL later (leaked).',
     cell: (sum) =>
       [
+        ...some(sum.inversions, 'out of order'),
         ...some(sum.expiredLocks, 'expired'),
         ...some(sum.releaseErrors, 'releases threw'),
         ...some(sum.unhandledErrors, 'unhandled'),
@@ -100,6 +115,10 @@ export class Score {
     sum.runs += 1;
     sum.seconds += faultsMs / 1000;
     sum.sections += outcome.sections;
+    sum.takeovers += outcome.takeovers;
+    sum.sectionsAtCrash += outcome.sectionsAtCrash;
+    sum.lostLocks += outcome.lostLocks;
+    sum.unconfirmedReleases += outcome.unconfirmedReleases;
     sum.failedAcquisitions += total(outcome.failedAcquisitions);
     sum.releaseErrors += total(outcome.releaseErrors);
     sum.longestGapMs = Math.max(sum.longestGapMs, outcome.longestGapMs);
@@ -165,6 +184,10 @@ const emptySum = (scenario: string, subject: string): Sum => ({
   runs: 0,
   seconds: 0,
   sections: 0,
+  takeovers: 0,
+  sectionsAtCrash: 0,
+  lostLocks: 0,
+  unconfirmedReleases: 0,
   failedAcquisitions: 0,
   releaseErrors: 0,
   longestGapMs: 0,

@@ -20,6 +20,8 @@ export interface Section {
   releaseAt?: number;
   releasedAt?: number;
   releaseError?: string;
+  /** Whether the release has resolved to `false`. */
+  isUnconfirmed?: boolean;
 }
 
 /** A section in which the lock was acquired. */
@@ -66,6 +68,7 @@ function addEvent(section: Section, entry: Entry): void {
       break;
     case 'released':
       section.releasedAt = at;
+      section.isUnconfirmed = entry.isUnconfirmed === true;
       if (entry.error !== undefined) section.releaseError = entry.error;
       break;
     case 'acquire':

@@ -1,3 +1,4 @@
+import {SCENARIOS} from './scenarios.js';
 import {shortRun} from './short-run.js';
 
 describe('processes during faults of one kind', () => {
@@ -5,4 +6,8 @@ describe('processes during faults of one kind', () => {
     shortRun('client-frozen', 12));
 
   it('get growing fencing tokens when nodes lose all data', () => shortRun('nodes-flushed', 13));
+
+  for (const {name, about} of SCENARIOS.filter(({setup}) => setup !== undefined)) {
+    it(`keep every guarantee when ${about}`, () => shortRun(name, 14));
+  }
 });

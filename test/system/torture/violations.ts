@@ -4,6 +4,8 @@ import type {Findings, Incident} from './check.js';
 export interface Outcome extends Findings {
   /** Client processes that crashed. */
   readonly crashes: readonly string[];
+  /** How often a master was killed and replaced. */
+  readonly takeovers: number;
   /** The number of lock keys when the last client had exited, and 1.5 × TTL later. */
   readonly keysLeft: number;
   readonly keysLeaked: number;
