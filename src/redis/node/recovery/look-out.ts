@@ -14,6 +14,9 @@ import type {KnownMasters} from './known-masters.js';
 
 const POLL_MS = 5000;
 
+/** A client keeps each request to a silent server, so the time between polls doubles up to this. */
+const MAX_POLL_MS = 300_000;
+
 /** One locker looks out for all lockers of its client. */
 const watched = new WeakSet<KnownMasters>();
 
@@ -24,6 +27,7 @@ export class LookOut {
   #state: 'idle' | 'watching' | 'closed' = 'idle';
   #stopListening: (() => void) | undefined;
   #timer: NodeJS.Timeout | undefined;
+  #pollMs = POLL_MS;
 
   constructor(node: Node, keyPrefix: string) {
     this.#node = node;
@@ -77,10 +81,13 @@ export class LookOut {
     const canAsk = !isClosed && node.client.own?.isClientConnecting() === false;
     const keys = canAsk ? this.#keysToMeet(silentMs) : [];
     const meetings = keys.map((key) => node.serverOf(key).masterCheck.lookOut(key));
-    const isLoading = (await Promise.allSettled(meetings)).some(
-      (result) => 'reason' in result && isLoadingError(result.reason),
+    const replyCodes = (await Promise.allSettled(meetings)).flatMap((result) =>
+      'reason' in result && result.reason instanceof NodeError ? [result.reason.replyCode] : [],
     );
-    if (this.#state === 'watching' && (this.#isPolling || isLoading)) this.#lookIn(POLL_MS);
+    const isSilent = replyCodes.includes(undefined);
+    this.#pollMs = isSilent ? Math.min(2 * this.#pollMs, MAX_POLL_MS) : POLL_MS;
+    const goesOn = this.#isPolling || replyCodes.includes('LOADING');
+    if (this.#state === 'watching' && goesOn) this.#lookIn(this.#pollMs);
   }
 
   #keysToMeet(silentMs: number): readonly string[] {
@@ -92,6 +99,3 @@ export class LookOut {
     return silent.map(({route}) => route.key);
   }
 }
-
-const isLoadingError = (error: unknown): boolean =>
-  error instanceof NodeError && error.replyCode === 'LOADING';
