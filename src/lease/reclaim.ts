@@ -68,17 +68,15 @@ export class Reclaims {
     onDecided: OnDecided,
   ): void {
     const isGranted = vote.outcome === 'granted';
-    if (isGranted) this.#lastCount = Math.max(this.#lastCount, vote.highest);
-    const isAnswered = isGranted || vote.no > 0;
     const isDue = this.#hasTakenOverAfter(isGranted ? this.#takeovers : takeovers);
-    if (!isAnswered || !isDue || this.#lease.isReleased || !this.#isStillOurs) {
-      onDecided(vote);
-    } else if (isGranted) {
-      // A master that has the lock can still have missed an earlier, longer extension.
-      this.#send(this.#ttlsInPlaceOf(timing), rules(), () => {});
-      onDecided(vote);
-    } else {
+    // A new master may give its present count to a rival too, if an old key of this lease expires.
+    if (isGranted && !isDue) this.#lastCount = Math.max(this.#lastCount, vote.highest);
+    const isAnswered = isGranted || vote.no > 0;
+    if (isAnswered && isDue && !this.#lease.isReleased && this.#isStillOurs) {
+      // Even a master that has the lock can have missed an earlier, longer extension.
       this.#send(this.#ttlsInPlaceOf(timing), rules(), onDecided);
+    } else {
+      onDecided(vote);
     }
   }
 

@@ -24,13 +24,10 @@
  *   - a fencing token is larger than that of every earlier writer, and a writer's is larger than all earlier ones.
  *
  * The protocol misses these claims in the following cases, which the model sets aside. Each option brings its case back.
- *   GAP_SLOW_GRANT        A grant of the former master arrives after the meeting with its successor, so no reclaim is due.
  *   GAP_NO_COUNTER        A reader has reclaimed on a master without a counter, so a later holder cannot displace anybody there.
  *   GAP_OLD_COUNTER       A reader has reclaimed on a master with an old counter, so an exempt earlier writer displaces that reader.
  *   GAP_PASSED_ON         The release of one reader has passed the lock on to a writer, which another reader cannot displace.
- *   GAP_SAME_COUNT        A check tells the count, the old key expires, and a rival takes the last permit with that same count. The
- *                         reclaim that follows the check then adds one holder too many.
- *   GAP_SKIPPED_SNAPSHOT  A second successor has data that the first one lacked, with a higher count than the holder has seen.
+ *   GAP_SECOND_SUCCESSOR  A second successor has data from before the first one, with a higher count than a reader has seen.
  *
  * Options: LEASES, TAKEOVERS, RESENDS and FORCES limit the size. With READERS, each lease is a writer or a reader. With PERMITS, each
  * lease is a permit of a semaphore of that size. Each of the others breaks one rule.
@@ -55,7 +52,7 @@
 
 /* The states of a lease. */
 #define WAITS 0
-#define GRANTED 1  /* The grant is on its way. Only with GAP_SLOW_GRANT. */
+#define GRANTED 1  /* The grant is on its way. */
 #define HOLDS 2
 #define EXPIRED 3  /* Its holder has yet to release it. Only with IGNORE_EXPIRY. */
 #define RELEASED 4 /* The release was denied, and a reclaim decides what the holder is told. */
@@ -65,10 +62,6 @@
 #define NONE 0
 #define BRIEF 1    /* It may expire at any moment. */
 #define LASTING 2  /* It lasts as long as the lease is valid. */
-
-/* The reclaim that a lease has sent, if not NONE. */
-#define AWAITED 1
-#define IN_BACKGROUND 2
 
 typedef Data {
   byte keys[LEASES];
@@ -84,7 +77,7 @@ typedef Lease {
   bool hasMet;         /* its locker has met the present master */
   bool isDue;          /* its locker has met a successor since the grant or the last reclaim */
   bool isRevoked;
-  byte reclaim;
+  bool isReclaiming;
   bool hasAcquireCopy; /* a copy of its acquisition names the present master */
   byte reclaimCopy;    /* the count in a copy of its reclaim that names the present master */
   /* For the claims: */
@@ -98,7 +91,7 @@ Lease leases[LEASES];
 byte first;            /* the first in the wait queue, within one script */
 byte waiter;           /* the lease that is granted next */
 bool isPaused;
-bool isSnapshotSkipped; /* a master has taken over without the snapshot, which a later master may still have */
+bool isSnapshotOld; /* a master has taken over since the snapshot, which a later master may still have */
 byte clockFloor, highest = 1;
 byte lastFence, lastWriterFence;
 byte takeovers = TAKEOVERS, resends = RESENDS, forces = FORCES;
@@ -239,22 +232,14 @@ inline grant() {
     if
     :: IS_VALID(i) && data.keys[i] == NONE && (!BOTH_SHARE(waiter, i) || relying > ROOM) ->
       assert(leases[i].isExempt);
-#ifdef GAP_SAME_COUNT
       data.lost = data.lost | (1 << i)
-#else
-      data.lost = data.lost | ((!BOTH_SHARE(waiter, i) || data.counter > leases[i].lastCount) << i)
-#endif
     :: leases[i].state == EXPIRED && !BOTH_SHARE(waiter, i) -> leases[i].isOvertaken = true
     :: else
     fi
   }
 
   data.keys[waiter] = LASTING;
-#ifdef GAP_SLOW_GRANT
   leases[waiter].state = GRANTED;
-#else
-  leases[waiter].state = HOLDS;
-#endif
   leases[waiter].lastCount = data.counter;
   waiter++;
   data.queuedFrom = waiter
@@ -320,7 +305,7 @@ inline shorten(copy, lease) {
 /* The holder no longer relies on its keys. */
 inline stopAs(lease, newState) {
   leases[lease].state = newState;
-  leases[lease].reclaim = NONE;
+  leases[lease].isReclaiming = false;
   shorten(data, lease);
   shorten(snapshot, lease)
 }
@@ -351,27 +336,33 @@ inline renewed(lease) {
   shorten(snapshot, lease)
 }
 
-inline sendReclaim(lease, kind) {
-  leases[lease].reclaim = kind;
+inline sendReclaim(lease) {
+  leases[lease].isReclaiming = true;
   leases[lease].reclaimCopy = (resends > 0 -> leases[lease].lastCount : 0)
 }
+
+#if defined(NO_COUNT_IN_REPLY)
+#define LEARNS_COUNT(lease) false
+#elif defined(COUNT_BEFORE_RECLAIM)
+#define LEARNS_COUNT(lease) true
+#else
+#define LEARNS_COUNT(lease) (!leases[lease].isDue)
+#endif
 
 /* extend.lua, extend-shared.lua and `afterExtension`. An extension that is no renewal only checks who has the lock. */
 inline extend(lease, isRenewal) {
   isDone = (data.keys[lease] != NONE);
   printf("lease %d extends (renewal: %d), and the reply is %d\n", lease, isRenewal, isDone);
-  leases[lease].reclaim = NONE;
-#ifndef NO_COUNT_IN_REPLY
-  leases[lease].lastCount = (isDone && leases[lease].lastCount < data.counter -> data.counter : leases[lease].lastCount);
-#endif
+  leases[lease].isReclaiming = false;
+  leases[lease].lastCount = (isDone && LEARNS_COUNT(lease) && leases[lease].lastCount < data.counter -> data.counter : leases[lease].lastCount);
   if
   :: isDone && isRenewal -> renewed(lease)
   :: else
   fi;
   if
-  :: !isDone && leases[lease].isDue && IS_STILL_OURS(lease) -> sendReclaim(lease, AWAITED)
+  :: !isDone && leases[lease].isDue && IS_STILL_OURS(lease) -> sendReclaim(lease)
 #ifndef TRUST_OLD_KEY
-  :: isDone && leases[lease].isDue && IS_STILL_OURS(lease) -> sendReclaim(lease, IN_BACKGROUND)
+  :: isDone && leases[lease].isDue && IS_STILL_OURS(lease) -> sendReclaim(lease)
 #endif
   :: else ->
     if
@@ -388,7 +379,7 @@ inline reclaimed(lease) {
   leases[lease].isAway = false;
   if
   :: leases[lease].state == RELEASED -> finish(lease)
-  :: leases[lease].state == HOLDS && leases[lease].reclaim == AWAITED -> renewed(lease)
+  :: leases[lease].state == HOLDS -> renewed(lease)
   :: else
   fi
 }
@@ -419,23 +410,24 @@ end:
     }
   :: d_step { leases[me].state == GRANTED ->
       printf("lease %d receives its grant\n", me);
-      leases[me].state = HOLDS;
-      leases[me].isDue = false
+#ifdef DUE_FROM_GRANT
+      leases[me].isDue = false;
+#endif
+      leases[me].state = HOLDS
     }
   :: atomic { leases[me].state == HOLDS && MAY_EXTEND(me) ->
       choose(choice);
       d_step { extend(me, choice); choice = false }
     }
-  :: d_step { leases[me].reclaim != NONE && leases[me].hasMet ->
+  :: d_step { leases[me].isReclaiming && leases[me].hasMet ->
       leases[me].reclaimCopy = (resends > 0 -> leases[me].lastCount : 0);
       life = (leases[me].state == HOLDS -> LASTING : BRIEF);
       putBack(me, leases[me].lastCount, life);
       if
       :: isDone -> reclaimed(me)
-      :: !isDone && leases[me].reclaim == AWAITED -> tellOfLoss(me)
-      :: else -> leases[me].isAway = false
+      :: else -> tellOfLoss(me)
       fi;
-      leases[me].reclaim = NONE
+      leases[me].isReclaiming = false
     }
   :: d_step { leases[me].state == HOLDS ->
       printf("lease %d expires\n", me);
@@ -462,12 +454,12 @@ end:
       fi
     }
 #ifdef NO_MEETING_AFTER_RELEASE
-  :: d_step { leases[me].state == RELEASED && leases[me].reclaim == NONE ->
+  :: d_step { leases[me].state == RELEASED && !leases[me].isReclaiming ->
 #else
-  :: d_step { leases[me].state == RELEASED && leases[me].reclaim == NONE && MAY_EXTEND(me) ->
+  :: d_step { leases[me].state == RELEASED && !leases[me].isReclaiming && MAY_EXTEND(me) ->
 #endif
       if
-      :: leases[me].isDue -> sendReclaim(me, AWAITED)
+      :: leases[me].isDue -> sendReclaim(me)
       :: else -> tellOfLoss(me)
       fi
     }
@@ -519,7 +511,7 @@ inline takeOver() {
     leases[i].reclaimCopy = 0
   }
   if
-  :: takeovers == 0 -> clearData(snapshot); isSnapshotSkipped = false
+  :: takeovers == 0 -> clearData(snapshot); isSnapshotOld = false
   :: else
   fi
 }
@@ -528,18 +520,19 @@ inline takeOver() {
 proctype Node() {
 end:
   do
-  :: d_step { takeovers > 0 -> copyData(data, snapshot); isSnapshotSkipped = false; printf("a snapshot is taken\n") }
+  :: d_step { takeovers > 0 -> copyData(data, snapshot); isSnapshotOld = false; printf("a snapshot is taken\n") }
   :: d_step { takeovers > 0 ->
       copyData(snapshot, data);
-#ifndef GAP_SKIPPED_SNAPSHOT
+#ifndef GAP_SECOND_SUCCESSOR
       for (i : 0 .. LEASES - 1) {
-        leases[i].isExempt = leases[i].isExempt || (isSnapshotSkipped && IS_LIVE(i) && leases[i].lastCount < data.counter)
+        leases[i].isExempt = leases[i].isExempt || (isSnapshotOld && IS_LIVE(i) && leases[i].lastCount < data.counter)
       }
 #endif
+      isSnapshotOld = true;
       takeOver();
       printf("a master takes over with the snapshot\n")
     }
-  :: d_step { takeovers > 0 -> clearData(data); isSnapshotSkipped = true; takeOver(); printf("a master takes over without data\n") }
+  :: d_step { takeovers > 0 -> clearData(data); isSnapshotOld = true; takeOver(); printf("a master takes over without data\n") }
   :: d_step { isPaused ->
       isPaused = false;
       data.queuedFrom = waiter;
@@ -561,7 +554,7 @@ inline forceRelease() {
       data.keys[i] = NONE;
       data.lost = data.lost | (IS_VALID(i) << i);
       /* A reclaim that is on its way counts as executed before the notification arrives. */
-      leases[i].isRevoked = leases[i].isRevoked || (isNotified && IS_VALID(i) && leases[i].reclaim == NONE)
+      leases[i].isRevoked = leases[i].isRevoked || (isNotified && IS_VALID(i) && !leases[i].isReclaiming)
     :: else
     fi;
     leases[i].isExempt = leases[i].isExempt || (IS_LIVE(i) && data.keys[i] != LASTING)

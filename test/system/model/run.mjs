@@ -67,7 +67,7 @@ const CHECKS = [
   fails('recovery', 'the reclaim of a writer leaves the counter', 'NO_RAISE FORCES=1'),
   fails('recovery', 'the reclaim of a reader raises the counter', 'READER_RAISES READERS'),
   fails('recovery', 'a new master counts on from old data', 'NO_CLOCK'),
-  fails('recovery', 'known gap: a slow grant', 'GAP_SLOW_GRANT'),
+  fails('recovery', 'a slow grant hides a takeover', 'DUE_FROM_GRANT'),
   fails('recovery', 'known gap: a reader leaves no counter', 'GAP_NO_COUNTER READERS TAKEOVERS=2'),
   fails(
     'recovery',
@@ -77,10 +77,10 @@ const CHECKS = [
   fails('recovery', 'known gap: a reader passes the lock on', 'GAP_PASSED_ON READERS LEASES=3'),
   fails(
     'recovery',
-    'known gap: a later permit has the same count',
-    'GAP_SAME_COUNT PERMITS=2 LEASES=3',
+    'a reclaim uses a count of the new master',
+    'COUNT_BEFORE_RECLAIM PERMITS=2 LEASES=3',
   ),
-  fails('recovery', 'known gap: a snapshot comes back', 'GAP_SKIPPED_SNAPSHOT READERS TAKEOVERS=2'),
+  fails('recovery', 'known gap: a snapshot comes back', 'GAP_SECOND_SUCCESSOR READERS TAKEOVERS=2'),
   slow(holds('fencing', 'three leases', 'LEASES=3')),
   slow(
     holds(

@@ -92,6 +92,44 @@ describe('a holder on independent nodes', () => {
   });
 });
 
+describe('the holder of a permit', () => {
+  const scene = new Scene();
+
+  it('is no third holder of two permits if its old key expires between a check and the reclaim', async () => {
+    const late = await scene.runningProcess();
+    const [second, third] = [await scene.runningProcess(), await scene.runningProcess()];
+    const permits = (locker: Locker) => locker.semaphore('a', {permits: 2});
+    const permit = await late.run((locker) =>
+      permits(locker).acquire({ttlMs: 20_000, keepAlive: false}),
+    );
+    const data = scene.redis.snapshot();
+    const oldKeyEndsAt = scene.clock.monotonic() + 20_000;
+    await late.run(() => permit.extend(120_000));
+    late.machine.freeze();
+    scene.redis.restart({data});
+    await scene.clock.advance(oldKeyEndsAt - 30 - scene.clock.monotonic());
+    const others = [await second.run((locker) => permits(locker).tryAcquire())];
+
+    // The requests that follow the first granted check, and so the reclaim, are slow.
+    const link = at(late.links, 0);
+    const send = link.send.bind(link);
+    link.send = async (command, args) => {
+      const reply = await send(command, args);
+      // Such a reply has the count, which starts from the clock.
+      const isGrantedCheck = Array.isArray(reply) && reply[0] > 1e6;
+      if (isGrantedCheck) late.slow([0], {delayMs: 100});
+      return reply;
+    };
+    late.slow([0], {delayMs: 1});
+    late.machine.thaw();
+    await scene.clock.advance(35);
+    others.push(await third.run((locker) => permits(locker).tryAcquire()));
+    await scene.clock.advance(30_000);
+
+    expect([permit, ...others].map((each) => each?.isHeld)).to.deep.equal([false, true, true]);
+  });
+});
+
 describe('waiters on independent nodes whose clients cannot subscribe', () => {
   const scene = new Scene();
 
