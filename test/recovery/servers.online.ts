@@ -5,6 +5,7 @@ import {concurrentTests} from '../support/concurrent-tests.js';
 import {installed, TESTED_SERVERS, type RedisSource} from '../support/servers/find-redis.js';
 import {behindOneAddress, restarting, type Forgetful} from '../support/servers/forgetful.js';
 import {call} from '../support/servers/group.js';
+import {BEHIND_TWEMPROXY} from './support/behind-twemproxy.js';
 import {expectLocksToBeKept} from './support/kept-locks.js';
 import {RealScene} from './support/real-scene.js';
 import {testCells} from './support/table.js';
@@ -59,5 +60,5 @@ describe('after a takeover behind a proxy', function () {
   // The program may have to be downloaded.
   this.timeout(180_000);
 
-  testCells((cell) => cell === 'locker: twemproxy, ioredis 6');
+  testCells([BEHIND_TWEMPROXY], (cell) => cell === 'locker: twemproxy, ioredis 6');
 });

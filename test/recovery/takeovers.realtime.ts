@@ -1,4 +1,4 @@
-import {testCells} from './support/table.js';
+import {SETUPS, testCells} from './support/table.js';
 
 /** A sample in which each setup, each client and each test occurs. takeovers.slow.ts has all cells. */
 const SAMPLE = new Set([
@@ -20,5 +20,5 @@ const SAMPLE = new Set([
 describe('after a takeover', function () {
   this.timeout(120_000);
 
-  testCells((cell) => SAMPLE.has(cell), SAMPLE.size);
+  testCells(SETUPS, (cell) => SAMPLE.has(cell), SAMPLE.size);
 });

@@ -20,7 +20,7 @@ export async function withUserOfManual(name: SetupName, ...rules: string[]): Pro
   return setup;
 }
 
-interface Setup {
+export interface Setup {
   readonly name: string;
   readonly start: () => Promise<Forgetful>;
   readonly topology: Topology;
@@ -32,7 +32,7 @@ const setupOf = (name: SetupName, topology: Topology = 'server'): Setup => ({
   name,
   start: FORGETFUL[name],
   topology,
-  needsOptions: name === 'twemproxy',
+  needsOptions: false,
 });
 
 const withUser = (name: SetupName, topology: Topology, ...rules: string[]): Setup => ({
@@ -42,14 +42,13 @@ const withUser = (name: SetupName, topology: Topology, ...rules: string[]): Setu
   needsOptions: true,
 });
 
-const SETUPS: readonly Setup[] = [
+export const SETUPS: readonly Setup[] = [
   setupOf('one server without a snapshot'),
   setupOf('one server with an old snapshot'),
   setupOf('independent nodes'),
   setupOf('one moving address'),
   setupOf('Sentinel', 'Sentinel'),
   setupOf('a Cluster', 'Cluster'),
-  setupOf('twemproxy'),
   withUser('one server with an old snapshot', 'server'),
   withUser('a Cluster', 'Cluster', '+cluster'),
 ];
@@ -96,10 +95,14 @@ const TESTS: Readonly<Record<TestName, Test>> = {
  *
  * @param isChosen gets the name of a cell, such as `locker: Sentinel, ioredis 6`.
  */
-export function testCells(isChosen: (cell: string) => boolean, atATime = 8): void {
+export function testCells(
+  setups: readonly Setup[],
+  isChosen: (cell: string) => boolean,
+  atATime = 8,
+): void {
   const together = concurrentTests({atATime});
   for (const [name, {title, run, suits}] of Object.entries(TESTS)) {
-    for (const setup of SETUPS) {
+    for (const setup of setups) {
       for (const library of libraries) {
         const isPossible = library.topologies.includes(setup.topology) && suits(library, setup);
         if (!isPossible || !isChosen(`${name}: ${setup.name}, ${library.name}`)) continue;

@@ -1,7 +1,5 @@
 // The setups in which a master can be replaced by a server that lacks the latest writes.
 
-import {Redis} from 'ioredis';
-
 import {atLeastOne, placeOf, SENTINEL_NAME, type Address, type Place} from '../clients/place.js';
 import {at} from '../nodes.js';
 import {slotOf} from '../slot-of.js';
@@ -12,7 +10,6 @@ import type {RedisServer} from './redis-server.js';
 import {PATIENT_CLUSTER, startCluster, untilClusterIsReady} from './start-cluster.js';
 import {startRedisNodes} from './start-redis-nodes.js';
 import {knowsAll, startSentinel} from './start-sentinel.js';
-import {FOR_TWEMPROXY, startTwemproxy} from './start-twemproxy.js';
 
 /** Where a setup spreads keys, only the master of this hash tag crashes. */
 export const TAG = '{forgetful}';
@@ -37,7 +34,7 @@ export interface Forgetful extends AsyncDisposable {
   mend(): Promise<void>;
 }
 
-/** @param args further arguments of each server. Sentinel and twemproxy take none. */
+/** @param args further arguments of each server. Sentinel takes none. */
 type Start = (args?: readonly string[]) => Promise<Forgetful>;
 
 export type SetupName =
@@ -46,8 +43,7 @@ export type SetupName =
   | 'independent nodes'
   | 'one moving address'
   | 'Sentinel'
-  | 'a Cluster'
-  | 'twemproxy';
+  | 'a Cluster';
 
 export const FORGETFUL: Readonly<Record<SetupName, Start>> = {
   'one server without a snapshot': (args) => startNodes(1, {hasSnapshot: false}, args),
@@ -56,7 +52,6 @@ export const FORGETFUL: Readonly<Record<SetupName, Start>> = {
   'one moving address': startMovingAddress,
   Sentinel: startWithSentinel,
   'a Cluster': startClusterWithReplica,
-  twemproxy: startBehindTwemproxy,
 };
 
 async function startNodes(
@@ -81,24 +76,6 @@ export function restarting(
     takeOver: () => onAll(servers, (server) => server.restart({keepData: hasSnapshot})),
     mend: async () => {},
     [Symbol.asyncDispose]: () => stopAll(servers),
-  };
-}
-
-async function startBehindTwemproxy(): Promise<Forgetful> {
-  const servers = await startRedisNodes(3);
-  const proxy = await startTwemproxy(servers, {hasHashTags: true, timeoutMs: 2000});
-  const redis = new Redis({host: proxy.host, port: proxy.port, ...FOR_TWEMPROXY});
-  await redis.set(TAG, '');
-  redis.disconnect();
-  const deleted = await Promise.all(servers.map((server) => call(server, 'DEL', TAG)));
-  return {
-    ...restarting([at(servers, deleted.indexOf(1))], {hasSnapshot: true}),
-    places: [{...placeAt(proxy), isTwemproxy: true}],
-    servers,
-    async [Symbol.asyncDispose]() {
-      await proxy[Symbol.asyncDispose]();
-      await stopAll(servers);
-    },
   };
 }
 
@@ -240,7 +217,7 @@ async function untilCaughtUp(master: RedisServer, replica: RedisServer): Promise
   await until(async () => (await offsetOf(replica)) >= written, PATIENCE_MS);
 }
 
-const placeAt = ({host, port}: Address): Place => ({
+export const placeAt = ({host, port}: Address): Place => ({
   topology: 'server',
   addresses: [{host, port}],
   masters: [],
@@ -251,5 +228,5 @@ async function onAll<T>(all: readonly T[], action: (each: T) => Promise<unknown>
   await Promise.all(all.map((each) => action(each)));
 }
 
-const stopAll = (all: readonly Pick<RedisServer, 'stop'>[]): Promise<void> =>
+export const stopAll = (all: readonly Pick<RedisServer, 'stop'>[]): Promise<void> =>
   onAll(all, (each) => each.stop());

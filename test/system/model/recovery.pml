@@ -27,7 +27,7 @@
  *   GAP_NO_COUNTER        A reader has reclaimed on a master without a counter, so a later holder cannot displace anybody there.
  *   GAP_OLD_COUNTER       A reader has reclaimed on a master with an old counter, so an exempt earlier writer displaces that reader.
  *   GAP_PASSED_ON         The release of one reader has passed the lock on to a writer, which another reader cannot displace.
- *   GAP_SECOND_SUCCESSOR  A second successor has data from before the first one, with a higher count than a reader has seen.
+ *   GAP_SECOND_SUCCESSOR  A second successor has a higher count than a reader has learned since the first takeover.
  *
  * Options: LEASES, TAKEOVERS, RESENDS and FORCES limit the size. With READERS, each lease is a writer or a reader. With PERMITS, each
  * lease is a permit of a semaphore of that size. Each of the others breaks one rule.
@@ -91,7 +91,6 @@ Lease leases[LEASES];
 byte first;            /* the first in the wait queue, within one script */
 byte waiter;           /* the lease that is granted next */
 bool isPaused;
-bool isSnapshotOld; /* a master has taken over since the snapshot, which a later master may still have */
 byte clockFloor, highest = 1;
 byte lastFence, lastWriterFence;
 byte takeovers = TAKEOVERS, resends = RESENDS, forces = FORCES;
@@ -520,19 +519,18 @@ inline takeOver() {
 proctype Node() {
 end:
   do
-  :: d_step { takeovers > 0 -> copyData(data, snapshot); isSnapshotOld = false; printf("a snapshot is taken\n") }
+  :: d_step { takeovers > 0 -> copyData(data, snapshot); printf("a snapshot is taken\n") }
   :: d_step { takeovers > 0 ->
       copyData(snapshot, data);
 #ifndef GAP_SECOND_SUCCESSOR
       for (i : 0 .. LEASES - 1) {
-        leases[i].isExempt = leases[i].isExempt || (isSnapshotOld && IS_LIVE(i) && leases[i].lastCount < data.counter)
+        leases[i].isExempt = leases[i].isExempt || (takeovers < TAKEOVERS && leases[i].isShared && IS_LIVE(i) && leases[i].lastCount < data.counter)
       }
 #endif
-      isSnapshotOld = true;
       takeOver();
       printf("a master takes over with the snapshot\n")
     }
-  :: d_step { takeovers > 0 -> clearData(data); isSnapshotOld = true; takeOver(); printf("a master takes over without data\n") }
+  :: d_step { takeovers > 0 -> clearData(data); takeOver(); printf("a master takes over without data\n") }
   :: d_step { isPaused ->
       isPaused = false;
       data.queuedFrom = waiter;
