@@ -1,13 +1,14 @@
 // A reclaim puts a lock back on a master that has taken over, and may lack the lock or have it with
 // an older TTL. Other callers wait meanwhile, as redis/node/recovery/master-check.ts explains.
 //
-// A reclaim is sent only if this process has learned of a takeover since the lease was granted or
-// last reclaimed, or while the master evicts keys. Otherwise a key that somebody has deleted would come back. The script then
-// compares the fencing counter with the last count that this lease has seen, so that it replaces no
-// later holder, and hides no holder that has come and gone (lua/include/recovery/may-reclaim.lua).
+// A reclaim is sent only if this process has learned of a takeover since the lease was last
+// requested or reclaimed, or while the master evicts keys. Otherwise a key that somebody has deleted
+// would come back. The script then compares the fencing counter with the last count that this lease
+// has seen, so that it replaces no later holder, and hides no holder that has come and gone
+// (lua/include/recovery/may-reclaim.lua).
 
-import {extending, reclaiming} from '../modes/operations.js';
-import {REPLY} from '../protocol/replies.js';
+import {extending, reclaiming, type Operation} from '../modes/operations.js';
+import {isYes} from '../protocol/replies.js';
 import {takeoverCount} from '../redis/node/recovery/known-masters.js';
 import type {Ttls} from '../redis/requests/lock-script.js';
 import type {Lease} from './lease.js';
@@ -17,7 +18,17 @@ import type {Rules, Vote} from './vote.js';
 
 type OnDecided = (vote: Vote) => void;
 
-interface ReleaseTimes {
+interface SentRequest {
+  /** The value of `Reclaims.takeovers` when the request was sent. */
+  readonly takeovers: number;
+}
+
+interface SentExtension extends SentRequest {
+  readonly timing: Timing;
+  readonly rules: () => Rules;
+}
+
+interface SentRelease extends SentRequest {
   /** For how long the lock was to stay closed after the release. */
   readonly leaveMs: number;
   /** Until when the caller waits for the outcome of the release. */
@@ -38,24 +49,36 @@ export class Reclaims {
     this.#quorum = quorum;
   }
 
-  /** Notes that the lease was granted, which only a master that was met can do. */
-  granted(): void {
+  /** Notes that the lease is requested. A master that takes over from now on may lack the grant. */
+  requested(): void {
     this.#takeovers = takeoverCount();
   }
 
+  /**
+   * Read this before a request is sent, and pass it on with the vote. A slow node can deny a request
+   * from before a reclaim after that reclaim has been granted.
+   */
+  get takeovers(): number {
+    return this.#takeovers;
+  }
+
   /** Calls back with the vote on an extension, or with the reclaim that takes its place. */
-  afterExtension(vote: Vote, timing: Timing, rules: () => Rules, onDecided: OnDecided): void {
+  afterExtension(
+    vote: Vote,
+    {timing, rules, takeovers}: SentExtension,
+    onDecided: OnDecided,
+  ): void {
     const isGranted = vote.outcome === 'granted';
-    if (isGranted) this.#lastCount = Math.max(this.#lastCount, vote.highest);
-    const isDue = isGranted ? this.#hasMasterChanged : vote.no > 0 && this.#mayBeLostByRedis;
-    if (!isDue || this.#lease.isReleased || !this.#isStillOurs(vote)) {
-      onDecided(vote);
-    } else if (isGranted) {
-      // A master that has the lock can still have missed an earlier, longer extension.
-      this.#send(this.#ttlsInPlaceOf(timing), rules(), () => {});
-      onDecided(vote);
-    } else {
+    const isDue = isGranted
+      ? this.#hasTakenOverAfter(this.#takeovers)
+      : vote.no > 0 && this.#mayBeLostByRedis(takeovers);
+    // A new master may give its present count to a rival too, if an old key of this lease expires.
+    if (isGranted && !isDue) this.#lastCount = Math.max(this.#lastCount, vote.highest);
+    if (isDue && !this.#lease.isReleased && this.#isStillOurs) {
+      // Even a master that has the lock can have missed an earlier, longer extension.
       this.#send(this.#ttlsInPlaceOf(timing), rules(), onDecided);
+    } else {
+      onDecided(vote);
     }
   }
 
@@ -63,35 +86,81 @@ export class Reclaims {
    * Calls back with the vote on a holder's release. If only a takeover has made that release miss
    * its lock, the work was protected to its end, which a reclaim for no time shows.
    */
-  afterRelease(release: Vote, {leaveMs, until}: ReleaseTimes, onDecided: OnDecided): void {
-    if (release.outcome !== 'denied' || !this.#isStillOurs(release)) return onDecided(release);
+  afterRelease(release: Vote, sent: SentRelease, onDecided: OnDecided): void {
+    if (release.outcome !== 'denied' || !this.#isStillOurs) return onDecided(release);
+    // A node that has confirmed the release counts as it is, because a rival may have it by now.
+    const asked = [...release.replies.keys()].filter(
+      (node) => !isYes(Number(release.replies[node])),
+    );
+    let missing = release.rules.quorum - release.yes;
+    let open = asked.length;
+    for (const node of asked) {
+      this.#reclaimReleasedOn(node, sent, (granted) => {
+        if (missing === 0 || open < missing) return;
+        open -= 1;
+        if (granted !== undefined) missing -= 1;
+        if (missing === 0 || open < missing) onDecided(granted ?? release);
+      });
+    }
+  }
+
+  /** Calls back with the vote of one node if that node has granted the reclaim, or else without. */
+  #reclaimReleasedOn(
+    node: number,
+    {leaveMs, until, takeovers}: SentRelease,
+    onDone: (granted?: Vote) => void,
+  ): void {
     const lease = this.#lease;
+    const {claim, mode} = lease;
     const rules = (): Rules => lease.rules(0, until - this.#quorum.clock.now());
     const {ttls} = leaveMs === 0 ? NO_TIME : new Timing(leaveMs, 0);
     const reclaimIfDue = (): void => {
-      if (!this.#mayBeLostByRedis) return onDecided(release);
-      this.#send(ttls, rules(), (vote) => onDecided(vote.outcome === 'granted' ? vote : release));
+      if (!this.#mayBeLostByRedis(takeovers)) return onDone();
+      claim.askNode(node, reclaiming(mode.reclaimReleased, this.#highestCount, ttls), rules(), {
+        decided: (vote) => onDone(vote.outcome === 'granted' ? vote : undefined),
+      });
     };
     // No master refuses a release, so it takes an extension to meet a new master.
-    lease.claim.ask(extending(lease.mode, NO_TIME.ttls), rules(), {decided: reclaimIfDue});
+    claim.askNode(node, extending(mode, NO_TIME.ttls), rules(), {decided: reclaimIfDue});
+  }
+
+  /**
+   * Returns what takes the place of a repair after a takeover. The repair of a reader moves the
+   * counter, which would shut out the readers that still have to reclaim.
+   */
+  inPlaceOfRepair(takeovers: number): Operation | undefined {
+    const {mode, timing} = this.#lease;
+    if (mode.isExclusive || !this.#mayBeLostByRedis(takeovers)) return undefined;
+    return reclaiming(mode.reclaim, this.#highestCount, timing.ttls);
+  }
+
+  get #highestCount(): number {
+    const {lastFence} = this.#lease;
+    return Math.max(lastFence, this.#lastCount);
   }
 
   /** Whether a master has taken over that may not have the lease in full. */
-  get #hasMasterChanged(): boolean {
-    return this.#quorum.nodes.hasTakenOverAfter(this.#takeovers, this.#lease.lockKeys[0] ?? '');
+  #hasTakenOverAfter(takeovers: number): boolean {
+    return this.#quorum.nodes.hasTakenOverAfter(takeovers, this.#lease.lockKeys[0] ?? '');
   }
 
-  get #mayBeLostByRedis(): boolean {
-    return this.#hasMasterChanged || this.#quorum.nodes.isEvicting(this.#lease.lockKeys[0] ?? '');
+  #mayBeLostByRedis(takeovers: number): boolean {
+    return (
+      this.#hasTakenOverAfter(takeovers) ||
+      this.#quorum.nodes.isEvicting(this.#lease.lockKeys[0] ?? '')
+    );
   }
 
   get #leftMs(): number {
     return this.#lease.validUntil - this.#quorum.clock.now();
   }
 
-  /** Whether the lease is valid, and nobody is known to have taken the lock away. */
-  #isStillOurs({replies}: Vote): boolean {
-    return !this.#lease.isRevoked && !replies.includes(REPLY.stolen) && this.#leftMs > 0;
+  /**
+   * Whether the lease is valid, and no node has notified us that it took the lock away. A reply that
+   * names a thief proves nothing, because old data can have an earlier thief.
+   */
+  get #isStillOurs(): boolean {
+    return !this.#lease.isRevoked && this.#leftMs > 0;
   }
 
   /**
@@ -107,10 +176,9 @@ export class Reclaims {
   }
 
   #send(ttls: Ttls, rules: Rules, onDecided: OnDecided): void {
-    const {mode, claim, lastFence, isReleased} = this.#lease;
-    const script = isReleased ? mode.reclaimReleased : mode.reclaim;
+    const {mode, claim} = this.#lease;
     const takeovers = takeoverCount();
-    claim.ask(reclaiming(script, Math.max(lastFence, this.#lastCount), ttls), rules, {
+    claim.ask(reclaiming(mode.reclaim, this.#highestCount, ttls), rules, {
       decided: (vote) => {
         if (vote.outcome === 'granted') this.#takeovers = Math.max(this.#takeovers, takeovers);
         onDecided(vote);

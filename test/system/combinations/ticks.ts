@@ -38,7 +38,12 @@ export class Ticks {
   }
 
   began(tick: Tick): void {
-    const earlier = this.#runs.find((run) => this.#surelyTakes(run, tick));
+    const earlier = this.#runs.find(
+      // No holder stands behind the record of a run.
+      (run) =>
+        this.#surelyTakes(run, tick) &&
+        !this.#model.takeovers.hasLostDataSince(run.entry.startedAt),
+    );
     if (earlier !== undefined) {
       this.#model.violate('job', `${tick.entry.name} runs the tick of ${earlier.entry.name}`);
     }
