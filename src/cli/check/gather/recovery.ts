@@ -19,7 +19,7 @@ import type {Identification} from '../facts.js';
 import {REPLY_WITHIN_MS} from './visits.js';
 
 /** The arguments of the script for a process that has met no earlier master. */
-const NO_EXPERIENCE = ['', '', ''];
+const NO_EXPERIENCE = ['', '', '', ''];
 
 /**
  * Resolves to whether a server tells a script who it is, or to undefined if the script fails.
