@@ -8,7 +8,7 @@ import {runInThisContext} from 'node:vm';
 import {createClient} from 'redis';
 
 import {at} from '../support/nodes.js';
-import {codeBlocks} from '../support/pages/code-blocks.js';
+import {blocksWithImports} from '../support/pages/code-blocks.js';
 import {environmentOf, installedCopyOf, transpilePages} from '../support/pages/compiled-pages.js';
 import {section} from '../support/pages/pages.js';
 import {isListening, Programs} from '../support/pages/programs.js';
@@ -123,6 +123,7 @@ describe('the shutdown that Production shows', () => {
   const SERVICE = `
     import {Locker} from 'holdfast';
     import {Redis} from 'ioredis';
+    import {once} from 'node:events';
     const redis = new Redis();
     const locker = new Locker(redis);
     const terminated = once(process, 'SIGTERM');
@@ -137,14 +138,17 @@ describe('the shutdown that Production shows', () => {
   it('cuts off no request on keep-alive connections, and serves at most one more on each', async () => {
     await using server = await startRedis();
     const port = await freePort();
-    const recipe = at(
-      codeBlocks.filter(({place, code}) => place.startsWith(PAGE) && code.includes('shutDown')),
-      0,
-    );
+    const blocks = blocksWithImports(({file}) => file === 'web-shutdown.ts');
+    const recipe = at(blocks, 0);
     const code =
       SERVICE +
-      recipe.code.replace('/* your routes */', 'route').replace('3000', `${port}, '127.0.0.1'`);
-    const folder = await transpilePages('shutdown', [{...recipe, file: 'service.ts', code}]);
+      recipe.code
+        .replace('/* your routes */', 'route')
+        .replace('listen(3000)', `listen(${port}, '127.0.0.1')`);
+    const folder = await transpilePages('shutdown', [
+      ...blocks,
+      {...recipe, file: 'service.ts', code},
+    ]);
     const programs = new Programs(await installedCopyOf(folder), environmentOf([server]));
     try {
       const service = programs.run('service');

@@ -13,6 +13,7 @@ import {prepareStop} from './stop-server.js';
 
 @Module({
   // Import your database's module before HoldfastModule, or after HoldfastModule in NestJS 10.
+  // Otherwise a plain `app.close()`, as in a test, can close the database before the locker.
   imports: [HoldfastModule, ScheduleModule.forRoot()],
   controllers: [InvoicesController, RemindersController],
   providers: [Database, ReportJob, ReceiptsLeader],
@@ -42,5 +43,5 @@ await stopServer(30_000);
 await app.get(Locker).close({waitMs: 20_000});
 // 3. Run the shutdown hooks of all modules, which close Redis and your database.
 await app.close();
-// This also ends work that has outlasted `waitMs`, and so no longer has its lock.
+// This also ends work that has outlasted `waitMs`, before its lock expires.
 process.exit();

@@ -18,7 +18,7 @@ beforeEach(() => {
   paid = new Set();
 });
 
-// Without `waitMs`, `close` would wait for work that a failed test has left hanging.
+// `waitMs: 0` releases at once what a failed test has left locked.
 afterEach(() => Promise.all(lockers.map((locker) => locker.close({waitMs: 0}))));
 
 /** A locker on the shared Redis stands for one process. */
