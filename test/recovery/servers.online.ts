@@ -7,11 +7,14 @@ import {behindOneAddress, restarting, type Forgetful} from '../support/servers/f
 import {call} from '../support/servers/group.js';
 import {BEHIND_TWEMPROXY} from './support/behind-twemproxy.js';
 import {expectLocksToBeKept} from './support/kept-locks.js';
+import {evicting} from './support/memory.js';
 import {RealScene} from './support/real-scene.js';
-import {testCells} from './support/table.js';
+import {testCells, whenFull} from './support/table.js';
 
 const SETUPS: Readonly<Record<string, (source: RedisSource) => Promise<Forgetful>>> = {
   'a restart': async (source) => restarting([await source.start()], {hasSnapshot: true}),
+  'an eviction': async (source) =>
+    evicting(restarting([await source.start()], {hasSnapshot: false})),
   'a failover': async (source) => behindOneAddress(await source.start(), await source.start()),
 };
 
@@ -56,9 +59,11 @@ describe('each tested version of Redis and Valkey', function () {
   }
 });
 
-describe('after a takeover behind a proxy', function () {
+describe('behind a proxy', function () {
   // The program may have to be downloaded.
   this.timeout(180_000);
 
-  testCells([BEHIND_TWEMPROXY], (cell) => cell === 'locker: twemproxy, ioredis 6');
+  const isChosen = (cell: string): boolean => cell === 'locker: twemproxy, ioredis 6';
+  describe('after a takeover', () => testCells([BEHIND_TWEMPROXY], isChosen));
+  describe('after an eviction', () => testCells([whenFull(BEHIND_TWEMPROXY)], isChosen));
 });

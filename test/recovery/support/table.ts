@@ -7,6 +7,7 @@ import {read} from '../../support/pages/pages.js';
 import {FORGETFUL, type Forgetful, type SetupName} from '../../support/servers/forgetful.js';
 import {expectLocksToBeKept} from './kept-locks.js';
 import {expectNoLatePause} from './late-pause.js';
+import {evicting} from './memory.js';
 import {expectHolderToKeepLock, OTHER_HOLDERS} from './other-holders.js';
 import {RealScene} from './real-scene.js';
 
@@ -40,6 +41,12 @@ const withUser = (name: SetupName, topology: Topology, ...rules: string[]): Setu
   start: () => withUserOfManual(name, ...rules),
   topology,
   needsOptions: true,
+});
+
+/** Returns the same setup, whose locks are lost because it runs out of memory. */
+export const whenFull = (setup: Setup): Setup => ({
+  ...setup,
+  start: async () => evicting(await setup.start()),
 });
 
 export const SETUPS: readonly Setup[] = [

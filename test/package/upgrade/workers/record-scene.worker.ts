@@ -1,6 +1,8 @@
 // Lets the version in a folder store one scene, and sends the recorded scene as JSON.
 
 import {VirtualClock} from 'holdfast/testing';
+import nodeCrypto from 'node:crypto';
+import {syncBuiltinESMExports} from 'node:module';
 import os from 'node:os';
 import {parentPort, workerData} from 'node:worker_threads';
 
@@ -35,6 +37,10 @@ function makeRepeatable(): void {
   const randomUUID = (): string =>
     'xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx'.replaceAll('x', () => dice.whole(0, 15).toString(16));
   Object.assign(crypto, {getRandomValues, randomUUID});
+  // `MemoryRedis` draws its run ID with this function.
+  let servers = 0;
+  Object.assign(nodeCrypto, {randomBytes: (size: number) => Buffer.alloc(size, (servers += 1))});
+  syncBuiltinESMExports();
   Math.random = new Dice(2).random;
   os.hostname = () => PROCESS.host;
   Object.defineProperty(process, 'pid', {value: PROCESS.pid});
