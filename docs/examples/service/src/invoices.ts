@@ -13,8 +13,9 @@ export interface Invoices {
 const lockName = (invoice: string): string => `invoice:${invoice}`;
 
 const LOCK_OPTIONS = {
-  // How long a request waits for the lock, or for a Redis that is down.
-  timeoutMs: 10_000,
+  // How long a request waits for the lock, or for a Redis that is down. With more than 10 s, a
+  // request outlasts the pause that follows a restart of Redis.
+  timeoutMs: 12_000,
   // After this time, `lock.signal` aborts, so that a provider that hangs cannot block an invoice.
   // Raise it, together with `SHUTDOWN_MS` in main.ts, if your work can take longer.
   maxHoldMs: 14_000,
