@@ -192,6 +192,7 @@ export class JobCall {
     // The claim is a part of the section, so that a locker which closes lets this tick have its run.
     const section = this.#parts.sections.begin(lock);
     let stopWatching: (() => void) | undefined;
+    let hasEndedAfterWork = false;
     try {
       if (!(await this.#claimTick(lock))) return false;
       lock.assertHeld();
@@ -201,7 +202,12 @@ export class JobCall {
       stopWatching = onAbort(lock.signal, () => hold.isDetached || onLost(lock.signal.reason));
       checkDone('work', await section.enter(() => Promise.resolve(work(lock))));
       section.endFlow();
-      if (hold.isUsable || hold.isDetached) await this.#recordSuccess();
+      stopWatching();
+      const wasUsable = hold.isUsable;
+      hold.throwIfLost();
+      if (!hold.isDismissed) await this.#recordSuccess();
+      // Another job can block the process during that request, when the work needs no lock any more.
+      hasEndedAfterWork = wasUsable && !hold.isUsable;
     } catch (error) {
       stopWatching?.();
       hold.stopWork(LOSS.sectionFailed);
@@ -212,7 +218,7 @@ export class JobCall {
       await this.#release(lock);
       section.end();
     }
-    hold.throwIfLost();
+    if (!hasEndedAfterWork) hold.throwIfLost();
     return true;
   }
 

@@ -39,6 +39,24 @@ describe('the outcome of a run', () => {
     },
   };
 
+  it('is a success if the process stands still while that success is recorded', async () => {
+    const standStillSoon = async (): Promise<void> => {
+      one.slow([0], {delayMs: 5});
+      setTimeout(() => one.machine.freeze(), 1);
+    };
+    const calling = call(one, standStillSoon);
+    await scene.clock.advance(2 * TTL_MS);
+    one.machine.thaw();
+
+    expect(await ended(calling)).to.deep.equal([true]);
+    expect(await ended(call(other))).to.deep.equal([false]);
+  });
+
+  it('is a success if the work has released its lock itself', async () => {
+    expect(await ended(call(one, (lock) => lock.release()))).to.deep.equal([true]);
+    expect(await ended(call(other))).to.deep.equal([false]);
+  });
+
   it('makes each later call of its tick throw after a failure, and lets the next tick run', async () => {
     const events: unknown[] = [];
     other.locker.on('failed', ({error}) => events.push(error));

@@ -41,8 +41,12 @@ describe('a call that comes after the last run', () => {
     expect(await runsAmong(0, 53.9, 54.1, 90, 120)).to.deep.equal([0, 54.1, 120]);
   });
 
-  it('is not early twice in a row, so a fast timer gains no runs', async () => {
+  it('is not earlier each time, so a fast timer gains no runs', async () => {
     expect(await runsAmong(0, 55, 110, 165)).to.deep.equal([0, 55, 165]);
+  });
+
+  it('is early again and again if only the first call was late, and has crossed a border', async () => {
+    expect(await runsAmong(60.5, 118.5, 178.5, 238.5)).to.deep.equal([60.5, 118.5, 178.5, 238.5]);
   });
 
   it('by less than one and a half windows leaves its own window to the tick after it', async () => {
