@@ -1,12 +1,12 @@
 // The text of a result of `once`, unless the application has its own `serialize` or `parse`. The
-// text is plain JSON if JSON keeps each value. Otherwise it begins with a tilde, and each array in
-// it begins with the kind of value that the array stands for:
+// text is plain JSON if JSON keeps each value. Otherwise it begins with a tilde, and an array that
+// begins with a text stands for the kind of value that this text names:
 //
-//   {"n":1,"list":[2]}                        plain JSON
-//   ~{"at":["Date",17],"list":["Array",2]}    tagged JSON of {at: new Date(17), list: [2]}
+//   {"n":1,"list":["a"]}                        plain JSON
+//   ~{"at":["Date",17],"list":["Array","a"]}    tagged JSON of {at: new Date(17), list: ['a']}
 //
-// No data can imitate a tag, because the arrays of the data are tagged too. Version 0.7.0 cannot
-// read tagged JSON, and runs its own function instead.
+// No data can imitate a tag, because the arrays of the data are tagged too, unless they begin with
+// a number. Version 0.7.0 cannot read tagged JSON, and runs its own function instead.
 //
 // The packages devalue and superjson do not fit: they refuse results that JSON accepts, and by then
 // the work has run.
@@ -43,8 +43,17 @@ const toText = (value: unknown): [string] => [String(value)];
 const itself = (items: Iterable<unknown>): Iterable<unknown> => items;
 
 const TYPED_ARRAYS = [
-  ...[Uint8Array, Uint8ClampedArray, Uint16Array, Uint32Array, BigUint64Array],
-  ...[Int8Array, Int16Array, Int32Array, BigInt64Array, Float32Array, Float64Array],
+  Uint8Array,
+  Uint8ClampedArray,
+  Uint16Array,
+  Uint32Array,
+  BigUint64Array,
+  Int8Array,
+  Int16Array,
+  Int32Array,
+  BigInt64Array,
+  Float32Array,
+  Float64Array,
 ] as const;
 
 /** The classes that JSON would change, by their names. `Number` stands for NaN and the infinities. */
@@ -96,13 +105,15 @@ function tag(this: Readonly<Record<string, unknown>>, key: string, asJson: unkno
   const name = kindNameOf(value);
   const kind = KINDS.get(name);
   if (kind !== undefined) return [name, ...kind.toItems(value)];
-  return Array.isArray(asJson) ? ['Array', ...asJson] : asJson;
+  // Tags would double the size of a list of points.
+  return Array.isArray(asJson) && typeof asJson[0] !== 'number' ? ['Array', ...asJson] : asJson;
 }
 
 /** Replaces the tagged arrays. A reviver of `JSON.parse` would take five times as long. */
 function untag(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) {
+    if (typeof value[0] !== 'string') return value.map(untag);
     const items = value.slice(1).map(untag);
     if (value[0] === 'Array') return items;
     const kind = KINDS.get(value[0]);

@@ -144,8 +144,11 @@ for (const layout of [oneNode, cluster]) {
     it('returns the result of a later run when its lock was lost, and keeps that one', async () => {
       const name = newName();
       const late = await begin<string>(name, 9000);
+      const lost: string[] = [];
+      one.on('lost', ({resources}) => lost.push(...resources));
       await other.forceRelease(name);
-      await until(() => !late.lock.isHeld);
+      // Work that asks its lock counts as told to stop, and gets no result.
+      await until(() => lost.includes(name));
       await other.once(name, () => 'newer', {keepMs: 9000});
 
       late.work.resolve('older');

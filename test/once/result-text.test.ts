@@ -1,5 +1,5 @@
 import {expect} from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {Locker, type OnceOptions} from 'holdfast';
 import {MemoryRedis} from 'holdfast/testing';
 import {runInNewContext} from 'node:vm';
@@ -48,6 +48,16 @@ describe('the text of a result of `once`', () => {
     const data = {list: ['Date', 1], text: '~', constructor: {name: 'Date'}, at};
 
     expect(copyOf(data)).to.deep.equal(data);
+  });
+
+  it('adds no tag to each point of a long list', () => {
+    const data = {at, points: Array.from({length: 1000}, (_, index) => [index, 1])};
+
+    expect(serializeResult(data).length).to.be.below(JSON.stringify(data).length + 20);
+    expect(copyOf({...data, odd: [[Number.NaN, 'Date'], [new URL('a:b')]]})).to.deep.equal({
+      ...data,
+      odd: [[Number.NaN, 'Date'], ['a:b']],
+    });
   });
 
   it('keeps a date of another realm, as under Jest', () => {
