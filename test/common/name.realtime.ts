@@ -32,8 +32,8 @@ describe('a name that is built from `undefined`', () => {
   });
 
   const LINES = [
-    'run NAME --quiet -- true',
-    'elect NAME --quiet -- true',
+    'run NAME -- true',
+    'elect NAME -- true',
     'who NAME',
     'release NAME --force',
     'limit NAME',

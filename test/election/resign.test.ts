@@ -21,22 +21,22 @@ async function warningsOf(lead: Leading): Promise<readonly string[]> {
   return messages;
 }
 
+/** Returns whether the function still leads a minute after it has begun to await `resign`. */
+async function stillLeads(options: LeaderElectionOptions): Promise<boolean> {
+  using clock = new VirtualClock().install();
+  const locker = new Locker(new MemoryRedis({clock}));
+  const isLeader = new Deferred<boolean>();
+
+  const campaign = new LeaderElection(locker, newName(), options).run(async (term) => {
+    await Promise.all([term.resign(), clock.sleep(60_000)]);
+    isLeader.resolve(term.isLeader);
+  });
+  await clock.until(isLeader.promise, 61_000);
+  await clock.until(Promise.all([locker.close(), campaign]));
+  return await isLeader.promise;
+}
+
 describe('a leader whose function ignores its signal', () => {
-  /** Returns whether the function still leads a minute after it has begun to await `resign`. */
-  async function stillLeads(options: LeaderElectionOptions): Promise<boolean> {
-    using clock = new VirtualClock().install();
-    const locker = new Locker(new MemoryRedis({clock}));
-    const isLeader = new Deferred<boolean>();
-
-    const campaign = new LeaderElection(locker, newName(), options).run(async (term) => {
-      await Promise.all([term.resign(), clock.sleep(60_000)]);
-      isLeader.resolve(term.isLeader);
-    });
-    await clock.until(isLeader.promise, 61_000);
-    await clock.until(Promise.all([locker.close(), campaign]));
-    return isLeader.promise;
-  }
-
   it('keeps its lock until that function returns', async () => {
     expect(await stillLeads({})).to.equal(true);
   });

@@ -16,7 +16,8 @@ const SHARED_RUNS: Readonly<Record<string, Run>> = {
 const SECTIONS: Readonly<Record<string, Run>> = {
   ...SHARED_RUNS,
   using: (locker, name, work) => locker.using(name, work),
-  wrap: (locker, name, work) => locker.wrap(name, async () => work(locker.current(name)!))(),
+  wrap: (locker, name, work) =>
+    locker.wrap(name, async () => work(locker.current(name) ?? expect.fail('no lock')))(),
   'semaphore.using': (locker, name, work) => locker.semaphore(name, {permits: 1}).using(work),
 };
 
@@ -69,7 +70,18 @@ describe('the work of', () => {
 
   for (const [call, run] of Object.entries(SHARED_RUNS)) {
     it(`${call} does not run under a name with a missing value`, async () => {
-      const names = ['undefined', 'user-undefined', 'a:null:b', 'a/NaN', '{[object Promise]}:a'];
+      const names = [
+        'undefined',
+        'user-undefined',
+        'a:null:b',
+        'a/NaN',
+        '{[object Promise]}:a',
+        'token-null',
+        'me?user=null',
+        'token:{null}',
+        'report_NaN',
+        'undefined@acme',
+      ];
 
       for (const name of names) {
         const error = await errorOf(run(locker, name, () => expect.fail('it has run')));
@@ -78,7 +90,13 @@ describe('the work of', () => {
     });
 
     it(`${call} runs under a name that has such a word on purpose`, async () => {
-      const names = ['post:undefined-behaviour', 'check-not-null', '{"after":null}', 'a:nullable'];
+      const names = [
+        'post:undefined-behaviour',
+        'check-not-null',
+        '{"after":null}',
+        '[null,null]',
+        'a:nullable',
+      ];
       let runs = 0;
 
       for (const name of names) await nodes.clock.until(run(locker, name, () => (runs += 1)));

@@ -1,7 +1,7 @@
 import {Redis as Upstash} from '@upstash/redis';
 import {expect} from 'chai';
 import {Locker, QuorumError} from 'holdfast';
-import {tryIncrement} from 'holdfast/utilities';
+import {FencedResource, tryIncrement} from 'holdfast/utilities';
 
 import {newName} from '../../support/names.js';
 import {rejectionOf} from '../../support/rejection.js';
@@ -71,6 +71,23 @@ for (const {topology, start} of places) {
 
         expect(error).to.be.an.instanceOf(Error);
         expect(await sold()).to.equal(3);
+      });
+
+      it(`a fenced write succeeds, because it is safe to repeat, with ${library.name}`, async () => {
+        const {client, close, proxies} = await openThroughProxies(library, servers);
+        const key = newName();
+        const resource = new FencedResource(client, key);
+        await resource.write(1, 'first');
+
+        const outcome = await loseReplies(
+          proxies,
+          () => resource.write(2, 'second').catch((error: {code?: string}) => error.code),
+          async () => (await new FencedResource(direct.client, key).read())?.fence === 2,
+        );
+        await close();
+
+        // A client that repeats no command by itself throws its own error.
+        expect(outcome).to.not.equal('ERR_REPLY_LOST');
       });
     }
 

@@ -1,3 +1,4 @@
+import {messageForOperator} from '#internal/common/omissions.js';
 import {expect} from 'chai';
 import {Locker, type SupportedClient} from 'holdfast';
 import {Cluster, Redis} from 'ioredis';
@@ -8,7 +9,7 @@ import {closing} from '../../support/clients/closing.js';
 
 async function messageWith(client: SupportedClient): Promise<string> {
   await using locker = new Locker(client);
-  return String(await rejectionOf(locker.tryAcquire('a')));
+  return messageForOperator(await rejectionOf(locker.tryAcquire('a')));
 }
 
 describe('the error of a call while Redis is not running names the refused connection', () => {
