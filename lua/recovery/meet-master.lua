@@ -8,7 +8,7 @@
 --   metAt      when a locker has first met that master, which has granted no lock before
 --   since      when that master has taken over at the latest, or 0 if there is no sign of that
 --   evictedAt  when a meeting has last found evictions that can have reached locks, or 0
---   counts     "<evictions> <flushes>" at the latest meeting; empty without a `volatile-*` policy
+--   counts     "<evictions> <flushes> <time>" of a recent meeting, with a `volatile-*` policy
 --
 -- KEYS[1]  the key by which a Cluster or a proxy chooses the server; it is not touched
 -- KEYS[2]  optional: the marker
@@ -31,6 +31,13 @@ local MARKER_TTL_MS = 7200000
 local REWRITE_MS = 240000
 -- A client can take this long to notice that its server is back.
 local RECONNECT_MS = 2000
+-- A server loads its snapshot at least this fast.
+local LOADED_BYTES_PER_MS = 10000
+-- A locker that holds a lock meets a `volatile-*` server every few seconds. So with older counts,
+-- nobody has held a lock when the keys were evicted.
+local MAX_COUNTS_AGE_MS = 60000
+-- Unchanged counts get the present time only this often.
+local RECOUNT_MS = 10000
 
 local id, ranMs, wasPromoted = readIdentity()
 if id == false then return {'replica'} end
@@ -48,21 +55,29 @@ local function isPredecessor(other)
 end
 
 -- Returns when this master has taken over at the latest. Redis does not say when it was promoted,
--- or when it had loaded its data, so the locker's own experience stands in for both.
+-- or when it had loaded its data, so its size and the locker's own experience stand in.
 local function takeoverTime(metAt)
   if wasPromoted then return metAt end
-  if not isPredecessor(knownId) then return math.min(metAt, now - ranMs) end
+  local loadMs = (tonumber(fieldIn(infoOf('memory'), '\nused_memory')) or 0) / LOADED_BYTES_PER_MS
+  local servedMs = math.max(0, math.floor(ranMs - loadMs))
+  if not isPredecessor(knownId) then return math.min(metAt, now - servedMs) end
   local hasRunBesidePredecessor = ranMs > heardAgoMs
   if hasRunBesidePredecessor then return metAt end
-  return math.min(metAt, now - math.min(ranMs, cutOffAgoMs + RECONNECT_MS))
+  return math.min(metAt, now - math.min(servedMs, cutOffAgoMs + RECONNECT_MS))
 end
 
--- Whether keys were evicted since the earlier counts, and few keys with a TTL are left. A flush
--- leaves few keys too, of a cache whose evictions were harmless.
-local function mayHaveEvictedLocks(earlierCounts, evictions, flushes)
-  local evictionsBefore, flushesBefore = earlierCounts:match('^(%d+) (%d+)$')
-  local hasEvicted = (tonumber(evictions) or 0) > (tonumber(evictionsBefore) or math.huge)
-  return hasEvicted and flushes == tonumber(flushesBefore)
+-- Returns the present counts, and whether an eviction since the earlier counts can have reached
+-- locks. A flush leaves few keys with a TTL too, of a cache whose evictions were harmless.
+local function recount(earlier, evictions, flushes)
+  if not evictions then return '', false end
+  local present = string.format('%.0f %.0f %.0f', evictions, flushes, now)
+  local evictionsBefore, flushesBefore, countedAt = earlier:match('^(%d+) (%d+) (%d+)$')
+  if tonumber(flushesBefore) ~= flushes then return present, false end
+  local ageMs = now - countedAt
+  if evictions <= tonumber(evictionsBefore) then
+    return ageMs < RECOUNT_MS and earlier or present, false
+  end
+  return present, ageMs < MAX_COUNTS_AGE_MS and hasFewKeysWithTtl()
 end
 
 local fields = {'id', 'metAt', 'since', 'evictedAt', 'counts'}
@@ -75,11 +90,11 @@ if isPredecessor(marker[1]) or isPredecessor(knownId) then
 end
 
 local memoryState, evictions, flushes = readMemoryState()
-local counts = evictions and (evictions == MANY and evictedKeys() or evictions) .. ' ' .. flushes
-counts = counts or ''
-local earlierCounts = isOwnMarker and marker[5] or (isPredecessor(knownId) and '0 0' or knownCounts)
+if isPredecessor(knownId) then knownCounts = string.format('0 0 %.0f', now) end
+local counts, mayHaveEvictedLocks =
+  recount(isOwnMarker and marker[5] or knownCounts, evictions, flushes)
 local evictedAt = math.min(now, isOwnMarker and tonumber(marker[4]) or 0)
-if mayHaveEvictedLocks(earlierCounts, evictions, flushes) then evictedAt = now end
+if mayHaveEvictedLocks then evictedAt = now end
 
 if markerKey and not marker.err then
   local isSame = marker[1] == id and tonumber(marker[3]) == since and marker[5] == counts

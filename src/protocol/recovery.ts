@@ -5,12 +5,12 @@
 // the locker expects, one after the other:
 //
 //   3f1c09ab77e29d04c1b5                the ID of a master (identity.lua), and then
-//     =17:2:tight.                      the memory state that the master must have (eviction.lua),
+//     :2:tight=17.                      the memory state that the master must have (eviction.lua),
 //     *                                 or any state, and then perhaps
 //       table: 0x5581f0a3c2e0           its Lua address, with which the script checks nothing,
 //       5581f0a3c2e0                    or the end of that address: it checks only for evictions
-//   settled                             a master that has run for 10 s, was not promoted, and has
-//                                       evicted no lock
+//   settled                             a master that has run for 10 minutes, was not promoted,
+//                                       and has evicted no lock
 //   any                                 any server, because this one does not say who it is
 //   (empty)                             no master, because all are in their pause
 //
@@ -31,7 +31,10 @@ export const endOfAddress = (luaAddress: string): string => luaAddress.slice(-12
 export const canEvictLocks = (memoryState: string): boolean => memoryState !== '.';
 
 /** Whether such a master is at least half full. */
-export const isTight = (memoryState: string): boolean => memoryState.endsWith(':tight.');
+export const isTight = (memoryState: string): boolean => memoryState.includes(':tight=');
+
+/** Whether such a master has evicted any key. */
+export const hasEvictedKeys = (memoryState: string): boolean => /=[1-9]/.test(memoryState);
 
 /** What a master says when it refuses a script. */
 export type Unexpected = Pick<Introduction, 'id' | 'memoryState'>;

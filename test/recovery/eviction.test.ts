@@ -7,11 +7,14 @@ import {rejectionOf} from '../support/rejection.js';
 import {call} from '../support/servers/group.js';
 import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
+import {until} from '../support/until.js';
 import {Warnings} from '../support/warning.js';
 import {drain, fill, limitMemory} from './support/memory.js';
 
 /** No heartbeat comes during a test, and no lock expires. */
 const LONG = {ttlMs: 120_000} as const;
+
+const MARKER = 'holdfast:process:master';
 
 let server: RedisServer;
 let redis: Redis;
@@ -42,6 +45,8 @@ async function outcomeFor(locker: Locker, name = 'free'): Promise<string> {
 
 const stat = async (name: string): Promise<number> =>
   Number(new RegExp(`${name}[:=](\\d+)`).exec(await redis.info('everything'))?.[1] ?? 0);
+
+const keysWithTtl = (): Promise<number> => stat('expires');
 
 /** Writes entries of a cache, which have a TTL, until the server has evicted some. */
 async function overflowCache(entryBytes: number): Promise<void> {
@@ -88,7 +93,6 @@ describe('a `volatile-lru` server', () => {
     for (const [kind, acquire] of Object.entries(HOLDERS)) {
       it(`takes ${kind} back each time, although it stays full`, async () => {
         const held = await acquire(newLocker());
-        const keysWithTtl = (): Promise<number> => stat('expires');
         await fill(server);
         expect(await keysWithTtl()).to.equal(0);
 
@@ -188,6 +192,50 @@ describe('a `volatile-lru` server', () => {
         'granted',
         'granted',
       ]);
+    });
+
+    it('does not pause for evictions while no lock was in use, when the cache has expired since', async () => {
+      await runningLocker();
+      await overflowCache(1000);
+      await redis.del(await redis.keys('*-*'));
+      const counts = String(await redis.hget(MARKER, 'counts'));
+      await redis.hset(
+        MARKER,
+        'counts',
+        counts.replace(/\d+$/, (time) => `${Number(time) - 61_000}`),
+      );
+
+      expect(await outcomeFor(newLocker())).to.equal('granted');
+    });
+
+    it('refuses no call while the number of its keys hovers around the limit', async () => {
+      const locker = await runningLocker();
+      const keys = Array.from({length: 1000}, (_, index) => `page:${index}`);
+      await Promise.all(keys.map((key) => redis.set(key, '', 'EX', 3600)));
+      const before = await stat('total_error_replies');
+
+      for (let round = 0; round < 3; round += 1) {
+        await redis.del(keys.slice(0, 50));
+        await locker.using('a', () => {});
+        await Promise.all(keys.slice(0, 50).map((key) => redis.set(key, '', 'EX', 3600)));
+        await locker.using('a', () => {});
+      }
+
+      expect(await stat('total_error_replies')).to.equal(before);
+    });
+
+    it('gets a warning about what no holder renews', async () => {
+      await overflowCache(1000);
+      using warnings = new Warnings('HOLDFAST_CLIENT');
+      let skippedMs = 0;
+      const clocks = {monotonic: () => performance.now() + skippedMs, wall: () => Date.now()};
+      const locker = await runningLocker({clocks});
+      skippedMs = 60_000;
+
+      await locker.using('a', () => {});
+      await until(() => warnings.messages.length > 0);
+
+      expect(warnings.messages[0]).to.include('volatile-lru').and.include('the record of a job');
     });
 
     it('pauses with so few keys that its evictions can reach locks', async () => {

@@ -119,6 +119,17 @@ describe('the pause', () => {
     expect(await scene.waitMsOf(process)).to.be.within(7000, 9000);
   });
 
+  it('holds for a new process if the server has become reachable long after its start', async () => {
+    const process = await scene.runningProcess();
+    scene.redis.restart();
+    process.refusal = new Error('LOADING Redis is loading the dataset in memory');
+    await rejectionOf(process.run((locker) => locker.acquire('a', {timeoutMs: 20_000})));
+    process.refusal = undefined;
+    await rejectionOf(process.run((locker) => locker.acquire('a', {timeoutMs: 1000})));
+
+    expect(await scene.waitMsOf(scene.newProcess())).to.be.above(6000);
+  });
+
   it('begins anew with each restart of a server that crashes again and again', async () => {
     const process = await scene.runningProcess({timeoutMs: Infinity});
     const waiting = process.machine.run(() =>

@@ -92,13 +92,28 @@ describe('a holder on independent nodes', () => {
   });
 });
 
+describe('a lock that was put back', () => {
+  const scene = new Scene();
+
+  it('names the process of its holder again', async () => {
+    const holder = await scene.runningProcess();
+    await holder.acquire();
+    scene.redis.restart();
+    await scene.clock.advance(8000);
+
+    const {holder: shown} = await scene.newProcess().run((locker) => locker.inspect('a'));
+    expect(shown).to.include({pid: process.pid});
+  });
+});
+
+const permits = (locker: Locker) => locker.semaphore('a', {permits: 2});
+
 describe('the holder of a permit', () => {
   const scene = new Scene();
 
   it('is no third holder of two permits if its old key expires between a check and the reclaim', async () => {
     const late = await scene.runningProcess();
     const [second, third] = [await scene.runningProcess(), await scene.runningProcess()];
-    const permits = (locker: Locker) => locker.semaphore('a', {permits: 2});
     const permit = await late.run((locker) =>
       permits(locker).acquire({ttlMs: 20_000, keepAlive: false}),
     );

@@ -15,7 +15,7 @@ describe('a script that names its masters', () => {
     }
   });
 
-  it('takes a master for settled if it has run for 10 s, and was not promoted', async () => {
+  it('takes a master for settled if it has run for 10 minutes, and was not promoted', async () => {
     const node = new ScriptNode();
     node.expectedMasters = SETTLED_MASTER;
     const isGranted = async (): Promise<boolean> => {
@@ -25,7 +25,7 @@ describe('a script that names its masters', () => {
     const verdicts = [];
 
     node.redis.restart();
-    node.advance(9999);
+    node.advance(599_999);
     verdicts.push(await isGranted());
     node.advance(1001);
     verdicts.push(await isGranted());

@@ -59,11 +59,12 @@ describe('each tested version of Redis and Valkey', function () {
   }
 });
 
+const isChosen = (cell: string): boolean => cell === 'locker: twemproxy, ioredis 6';
+
 describe('behind a proxy', function () {
   // The program may have to be downloaded.
   this.timeout(180_000);
 
-  const isChosen = (cell: string): boolean => cell === 'locker: twemproxy, ioredis 6';
   describe('after a takeover', () => testCells([BEHIND_TWEMPROXY], isChosen));
   describe('after an eviction', () => testCells([whenFull(BEHIND_TWEMPROXY)], isChosen));
 });

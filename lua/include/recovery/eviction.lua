@@ -2,23 +2,21 @@
 -- cache has many such keys that are older than any lock. If only few are left, each eviction may
 -- have taken a lock. The memory state of a master changes when that can have happened:
 --
---   .                the server has no limit, or another policy
---   =17:2:roomy.     few keys have a TTL, and there were 17 evictions and 2 flushes so far
---   =many:2:tight.   many keys have a TTL, and at least half of the memory is used
+--   .              the server has no limit, or another policy
+--   :2:roomy=17.   there were 2 flushes and 17 evictions so far
+--   :2:tight=17.   the same, and at least half of the memory is used
 --
 -- @include recovery/identity
 local FEW_KEYS = 1000
-local MANY = 'many'
 
 local function evictedKeys() return fieldIn(infoOf('stats'), 'evicted_keys') or '0' end
 
--- Returns how many keys were evicted, or MANY while that does not matter.
-local function evictionsToWatch()
+local function hasFewKeysWithTtl()
   local keysWithTtl = 0
   for count in string.gmatch(infoOf('keyspace'), 'expires=(%d+)') do
     keysWithTtl = keysWithTtl + count
   end
-  return keysWithTtl < FEW_KEYS and evictedKeys() or MANY
+  return keysWithTtl < FEW_KEYS
 end
 
 local function flushCount()
@@ -37,7 +35,7 @@ local function readMemoryState()
     return '.'
   end
   local isTight = 2 * (tonumber(fieldIn(memory, '\nused_memory')) or maxBytes) >= maxBytes
-  local evictions, flushes = evictionsToWatch(), flushCount()
-  local state = '=' .. evictions .. ':' .. flushes .. (isTight and ':tight.' or ':roomy.')
-  return state, evictions, flushes
+  local evictions, flushes = evictedKeys(), flushCount()
+  local state = ':' .. flushes .. (isTight and ':tight=' or ':roomy=') .. evictions .. '.'
+  return state, tonumber(evictions), flushes
 end

@@ -3,7 +3,8 @@
 --
 -- @include recovery/identity recovery/eviction
 local ANY_MASTER, SETTLED_MASTER, ANY_MEMORY = 'any', 'settled', '*'
-local MAX_PAUSE_MS = 10000
+-- A server may need this long to load its data and become reachable, and then to end its pause.
+local SETTLED_MS = 600000
 local ADDRESS_END_LENGTH = 12
 
 -- Returns an error with the ID and the memory state of this master, unless the locker expects both.
@@ -11,7 +12,9 @@ local function refusalUnless(expected)
   if expected == ANY_MASTER then return nil end
   local function names(text) return string.find(expected, text, 1, true) end
   local hasAddress = names(string.sub(tostring(redis), -ADDRESS_END_LENGTH))
-  if hasAddress and names('=' .. evictionsToWatch() .. ':') then return nil end
+  if hasAddress and (not hasFewKeysWithTtl() or names('=' .. evictedKeys() .. '.')) then
+    return nil
+  end
 
   local id, ranMs, wasPromoted = readIdentity()
   -- A replica refuses each write by itself.
@@ -19,8 +22,11 @@ local function refusalUnless(expected)
   local memoryState, evictions = readMemoryState()
   if names(id .. memoryState) then return nil end
 
-  local mayHaveEvictedLocks = (tonumber(evictions) or 0) > 0
-  local isSettled = ranMs >= MAX_PAUSE_MS and not wasPromoted and not mayHaveEvictedLocks
+  local mayHaveEvictedLocks = (evictions or 0) > 0 and hasFewKeysWithTtl()
+  local stateWithoutEvictions = string.match(memoryState, '^[^=]+')
+  if not mayHaveEvictedLocks and names(id .. stateWithoutEvictions) then return nil end
+
+  local isSettled = ranMs >= SETTLED_MS and not wasPromoted and not mayHaveEvictedLocks
   if isSettled and expected == SETTLED_MASTER then return nil end
   return redis.error_reply('UNEXPECTED master ' .. id .. memoryState)
 end

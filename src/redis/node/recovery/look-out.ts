@@ -81,12 +81,14 @@ export class LookOut {
     const canAsk = !isClosed && node.client.own?.isClientConnecting() === false;
     const keys = canAsk ? this.#keysToMeet(silentMs) : [];
     const meetings = keys.map((key) => node.serverOf(key).masterCheck.lookOut(key));
-    const replyCodes = (await Promise.allSettled(meetings)).flatMap((result) =>
-      'reason' in result && result.reason instanceof NodeError ? [result.reason.replyCode] : [],
+    const replyCodes = new Set(
+      (await Promise.allSettled(meetings)).flatMap((result) =>
+        'reason' in result && result.reason instanceof NodeError ? [result.reason.replyCode] : [],
+      ),
     );
-    const isSilent = replyCodes.includes(undefined);
+    const isSilent = replyCodes.has(undefined);
     this.#pollMs = isSilent ? Math.min(2 * this.#pollMs, MAX_POLL_MS) : POLL_MS;
-    const goesOn = this.#isPolling || replyCodes.includes('LOADING');
+    const goesOn = this.#isPolling || replyCodes.has('LOADING');
     if (this.#state === 'watching' && goesOn) this.#lookIn(this.#pollMs);
   }
 

@@ -44,6 +44,9 @@ const ADDRESS_MS = 1000;
 /** How often a locker in use meets its master again, which keeps the marker alive. */
 const MEET_EVERY_MS = 300_000;
 
+/** The same for a master that can evict locks, because only recent counts show such an eviction. */
+const COUNT_EVERY_MS = 5000;
+
 /** The pause after a meeting that has found no master, or a master that keeps evicting. */
 const MEET_AGAIN_MS = 1000;
 
@@ -232,10 +235,12 @@ export class MasterCheck {
 
   #meetIfDue(key: string, now: number): void {
     const metAt = Math.max(this.#metAt, this.#node.knownMasters.anonymousAt);
-    if (now - metAt < MEET_EVERY_MS || now - this.#askedAt < MEET_AGAIN_MS) return;
+    const mustCount = this.#masters.some(({memoryState}) => canEvictLocks(memoryState));
+    const everyMs = mustCount ? COUNT_EVERY_MS : MEET_EVERY_MS;
+    if (now - metAt < everyMs || now - this.#askedAt < MEET_AGAIN_MS) return;
     this.#guests.clear();
     // If the server is in trouble, the call reports that.
-    this.#meet('', key, 'call').catch(() => {});
+    this.#meet('', key, mustCount ? 'look-out' : 'call').catch(() => {});
   }
 
   #meet(id: string, key: string, occasion: Occasion): Promise<void> {
