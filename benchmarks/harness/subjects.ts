@@ -103,7 +103,9 @@ export const POLL_MS = 10;
 const renewAfterMs = (ttlMs: number): number => Math.floor(ttlMs / 3);
 
 // The path is relative to `.cache/benchmarks/harness`, from where this file runs.
-const packages = createRequire(new URL('../../../benchmarks/peers/package.json', import.meta.url));
+export const packages: NodeJS.Require = createRequire(
+  new URL('../../../benchmarks/peers/package.json', import.meta.url),
+);
 
 export const COMPARE_AND_DELETE = `
   if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end

@@ -15,6 +15,7 @@ import {Servers, WorkerProcess, Workers} from '../harness/processes.js';
 import {rateChecks} from './rate-checks.js';
 import {alone, record, uncontended, type Row, type Run} from '../harness/run.js';
 import {serverChecks, serverLocks} from './saturated.js';
+import {takeovers} from './takeovers.js';
 import {
   entryOf,
   libraryOf,
@@ -365,6 +366,8 @@ export const rows: Readonly<Record<string, Row>> = {
   'rate-checks': rateChecks,
 
   calls: otherCalls,
+
+  takeovers,
 
   import: {
     title: 'Import the library when ioredis is there',
