@@ -24,6 +24,29 @@ describe('the callers of `once` in one process', () => {
 
   const after = (ms: number, result: string) => () => one.machine.sleep(ms).then(() => result);
 
+  it('share the run of another process, although their leader gives up before its first reply', async () => {
+    const other = nodes.start({}, nodes.all.slice(0, 1));
+    const running = other.machine.run(() =>
+      other.locker.once('a', () => other.machine.sleep(100).then(() => 'first')),
+    );
+    await nodes.clock.advance(10);
+    const leaving = new AbortController();
+    one.slow([0], {delayMs: 5});
+
+    const calling = one.machine.run(() =>
+      Promise.all([
+        one.locker.once('a', never, {signal: leaving.signal}).catch(() => 'gave up'),
+        one.locker.once('a', () => 'again'),
+        one.locker.once('a', () => 'again'),
+      ]),
+    );
+    await nodes.clock.advance(1);
+    leaving.abort();
+
+    await nodes.clock.until(running);
+    expect(await nodes.clock.until(calling)).to.deep.equal(['gave up', 'first', 'first']);
+  });
+
   it('go on with their copies of the result before all of them have parsed theirs', async () => {
     let copies = 0;
     let mostCopies = 0;
