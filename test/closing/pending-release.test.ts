@@ -1,6 +1,7 @@
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
 
+import {MemoryNodes} from '../support/memory-nodes.js';
 import {Numbers} from '../support/virtual/numbers.js';
 import {NAME, Scene, TOPOLOGIES} from '../system/trouble/support/scene.js';
 
@@ -24,4 +25,20 @@ describe('`close` during a release that hangs on a dead connection', () => {
       });
     }
   }
+});
+
+describe('work that has outlasted `close`', () => {
+  const nodes = new MemoryNodes();
+
+  it('does not wait for ever for its release if Redis is silent', async () => {
+    const holder = nodes.start({}, nodes.all.slice(0, 1));
+    const lock = await holder.acquire();
+    await holder.run((locker) => locker.close({waitMs: 1}));
+    holder.slow([0], {delayMs: 600_000});
+
+    const releasing = holder.machine.run(() => lock.release());
+    const outcome = Promise.race([releasing, nodes.clock.sleep(5000).then(() => 'still waiting')]);
+
+    expect(await nodes.clock.until(outcome)).to.equal(false);
+  });
 });
