@@ -22,7 +22,8 @@ export class Deadlines {
     const {deadlineMs} = entry.plan;
     const ms = this.#model.now() - entry.startedAt - troubles.pausedMs(entry);
     // A process that has just been blocked postpones a deadline, which only a pause makes it reach.
-    const mayBePostponed = troubles.wasPaused(entry) && takeovers.mayHaveHeldUp(entry);
+    const wasJustBlocked = troubles.wasPaused({startedAt: entry.startedAt - MAX_GRACE_MS});
+    const mayBePostponed = wasJustBlocked && takeovers.mayHaveHeldUp(entry);
     const graceMs = mayBePostponed ? Math.min(deadlineMs, MAX_GRACE_MS) : 0;
     if (ms <= deadlineMs + graceMs + surroundings.slackMs || surroundings.hasLagged()) return;
     const text = `has waited for ${ms.toFixed(1)} ms, and its deadline is ${deadlineMs} ms`;

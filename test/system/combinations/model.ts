@@ -145,7 +145,9 @@ export class Model {
         entry.rivalry(other).length > 0,
     );
     const namesPause = /\bRECOVERING\b/.test(String(error));
-    const mayPause = this.takeovers.mayHaveHeldUp(entry, this.now() - EARLY_MS);
+    // A process that has stood still beyond the deadline knows only its last refusal.
+    const askedAt = this.now() - this.troubles.pausedMs(entry) - EARLY_MS;
+    const mayPause = this.takeovers.mayHaveHeldUp(entry, askedAt);
     return (isAtDeadline || isOvertaken) && namesPause && mayPause;
   }
 
