@@ -207,7 +207,8 @@ export class JobCall {
       hold.throwIfLost();
       if (!hold.isDismissed) await this.#recordSuccess();
       // Another job can block the process during that request, when the work needs no lock any more.
-      hasEndedAfterWork = wasUsable && !hold.isUsable;
+      const hasExpired = this.#parts.quorum.clock.now() >= hold.deadline;
+      hasEndedAfterWork = wasUsable && (hasExpired || hold.isDismissed);
     } catch (error) {
       stopWatching?.();
       hold.stopWork(LOSS.sectionFailed);

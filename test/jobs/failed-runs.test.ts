@@ -52,6 +52,18 @@ describe('the outcome of a run', () => {
     expect(await ended(call(other))).to.deep.equal([false]);
   });
 
+  it('is reported as a loss if the news of a forced release comes just after the work', async () => {
+    const loseUnawares = async (): Promise<void> => {
+      // By then, the holder listens for notifications.
+      await one.machine.sleep(2000);
+      at(one.subscribers, 0).delaysMs = () => [2];
+      await other.locker.forceRelease('a');
+      one.slow([0], {delayMs: 5});
+    };
+
+    expect(at(await ended(call(one, loseUnawares)), 0)).to.be.an.instanceOf(LockLostError);
+  });
+
   it('is a success if the work has released its lock itself', async () => {
     expect(await ended(call(one, (lock) => lock.release()))).to.deep.equal([true]);
     expect(await ended(call(other))).to.deep.equal([false]);

@@ -76,7 +76,6 @@ describe('the work of', () => {
         'a:null:b',
         'a/NaN',
         '{[object Promise]}:a',
-        'token-null',
         'me?user=null',
         'token:{null}',
         'report_NaN',
@@ -95,6 +94,7 @@ describe('the work of', () => {
         'check-not-null',
         '{"after":null}',
         '[null,null]',
+        'todos?deleted=is.null',
         'a:nullable',
       ];
       let runs = 0;

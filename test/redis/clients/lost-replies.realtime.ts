@@ -5,6 +5,7 @@ import {FencedResource, tryIncrement} from 'holdfast/utilities';
 
 import {newName} from '../../support/names.js';
 import {rejectionOf} from '../../support/rejection.js';
+import {call} from '../../support/servers/group.js';
 import {startProxy, type Proxy} from '../../support/servers/proxy.js';
 import {until} from '../../support/until.js';
 import {libraries, type Library, type Opened} from '../../support/clients/clients.js';
@@ -73,16 +74,26 @@ for (const {topology, start} of places) {
         expect(await sold()).to.equal(3);
       });
 
-      it(`a fenced write succeeds, because it is safe to repeat, with ${library.name}`, async () => {
+      it(`a utility that only reads is repeated, with ${library.name}`, async () => {
         const {client, close, proxies} = await openThroughProxies(library, servers);
-        const key = newName();
-        const resource = new FencedResource(client, key);
+        const resource = new FencedResource(client, newName());
         await resource.write(1, 'first');
+        const readsSoFar = async (): Promise<string> =>
+          String(
+            await Promise.all(
+              servers.direct.masters.map(async ({host, port}) =>
+                /cmdstat_hmget:calls=\d+/.exec(
+                  String(await call({url: `redis://${host}:${port}`}, 'INFO', 'commandstats')),
+                ),
+              ),
+            ),
+          );
+        const before = await readsSoFar();
 
         const outcome = await loseReplies(
           proxies,
-          () => resource.write(2, 'second').catch((error: {code?: string}) => error.code),
-          async () => (await new FencedResource(direct.client, key).read())?.fence === 2,
+          () => resource.read().catch((error: {code?: string}) => error.code),
+          async () => (await readsSoFar()) !== before,
         );
         await close();
 
