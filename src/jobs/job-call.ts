@@ -203,11 +203,11 @@ export class JobCall {
       checkDone('work', await section.enter(() => Promise.resolve(work(lock))));
       section.endFlow();
       stopWatching();
-      const wasUsable = hold.isUsable;
+      const {isUsable: wasUsable, deadline} = hold;
       hold.throwIfLost();
       if (!hold.isDismissed) await this.#recordSuccess();
       // Another job can block the process during that request, when the work needs no lock any more.
-      const hasExpired = this.#parts.quorum.clock.now() >= hold.deadline;
+      const hasExpired = this.#parts.quorum.clock.now() >= deadline;
       hasEndedAfterWork = wasUsable && (hasExpired || hold.isDismissed);
     } catch (error) {
       stopWatching?.();

@@ -41,7 +41,7 @@ describe('the outcome of a run', () => {
 
   it('is a success if the process stands still while that success is recorded', async () => {
     const standStillSoon = async (): Promise<void> => {
-      one.slow([0], {delayMs: 5});
+      one.slow([0, 1, 2], {delayMs: 5});
       setTimeout(() => one.machine.freeze(), 1);
     };
     const calling = call(one, standStillSoon);
@@ -56,9 +56,9 @@ describe('the outcome of a run', () => {
     const loseUnawares = async (): Promise<void> => {
       // By then, the holder listens for notifications.
       await one.machine.sleep(2000);
-      at(one.subscribers, 0).delaysMs = () => [2];
+      for (const subscriber of one.subscribers) subscriber.delaysMs = () => [4];
       await other.locker.forceRelease('a');
-      one.slow([0], {delayMs: 5});
+      one.slow([0, 1, 2], {delayMs: 5});
     };
 
     expect(at(await ended(call(one, loseUnawares)), 0)).to.be.an.instanceOf(LockLostError);
