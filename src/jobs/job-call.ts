@@ -18,6 +18,7 @@
 
 import {delay} from 'abort-controller-x';
 
+import {inBackground} from '../common/background.js';
 import type {Acquired, Acquirer} from '../acquire/acquirer.js';
 import {checkDone} from '../common/check.js';
 import {Deadline, onAbort} from '../common/deadline.js';
@@ -193,6 +194,7 @@ export class JobCall {
     const section = this.#parts.sections.begin(lock);
     let stopWatching: (() => void) | undefined;
     let hasEndedAfterWork = false;
+    let isRecordMissing = false;
     try {
       if (!(await this.#claimTick(lock))) return false;
       lock.assertHeld();
@@ -205,7 +207,7 @@ export class JobCall {
       stopWatching();
       const {isUsable: wasUsable, deadline} = hold;
       hold.throwIfLost();
-      if (!hold.isDismissed) await this.#recordSuccess();
+      if (!hold.isDismissed) isRecordMissing = !(await this.#recordSuccess());
       // Another job can block the process during that request, when the work needs no lock any more.
       const hasExpired = this.#parts.quorum.clock.now() >= deadline;
       hasEndedAfterWork = wasUsable && (hasExpired || hold.isDismissed);
@@ -217,6 +219,8 @@ export class JobCall {
       stopWatching?.();
       section.endFlow();
       await this.#release(lock);
+      // The release can have outlasted a short outage.
+      if (isRecordMissing && !hold.lease.hasReleaseFailed) inBackground(this.#recordSuccess());
       section.end();
     }
     if (!hasEndedAfterWork) hold.throwIfLost();
@@ -245,12 +249,15 @@ export class JobCall {
     return this.#tick;
   }
 
-  /** Comes before the release, but does not hold it up for long. A failure does not undo the run. */
-  async #recordSuccess(): Promise<void> {
+  /** Resolves to whether that has worked. It does not hold the release up for long. */
+  #recordSuccess(): Promise<boolean> {
     const {records, retries, closing} = this.#parts;
     this.#state = 'ending';
     const sending = records.send('done', this.#record, retries.askOnceMs, closing.newWork);
-    await within(this.#job.request.timing.marginMs, sending).catch(ignore);
+    return within(this.#job.request.timing.marginMs, sending).then(
+      () => true,
+      () => false,
+    );
   }
 
   async #release(lock: Lock): Promise<void> {

@@ -64,6 +64,16 @@ describe('the outcome of a run', () => {
     expect(at(await ended(call(one, loseUnawares)), 0)).to.be.an.instanceOf(LockLostError);
   });
 
+  it('is recorded as a success if the work ends during a short outage', async () => {
+    const endInOutage = (): void => {
+      one.cut(0, 1, 2);
+      setTimeout(() => one.links.forEach((link) => link.mend()), 1200);
+    };
+
+    expect(await ended(call(one, endInOutage))).to.deep.equal([true]);
+    expect(await ended(call(other))).to.deep.equal([false]);
+  });
+
   it('is a success if the work has released its lock itself', async () => {
     expect(await ended(call(one, (lock) => lock.release()))).to.deep.equal([true]);
     expect(await ended(call(other))).to.deep.equal([false]);
@@ -137,10 +147,12 @@ describe('the outcome of a run', () => {
     expect(await ended(call(one))).to.deep.equal([true]);
   });
 
-  /** Returns work after which these nodes lose the next request. */
+  /** Returns work after which these nodes lose each record of a success. */
   const loseRecordOn = (indexes: readonly number[]) => (): void => {
-    one.slow(indexes, {lossRate: 1});
-    setTimeout(() => one.slow(indexes, {delayMs: 1}), 10);
+    for (const link of indexes.map((index) => at(one.links, index))) {
+      const send = link.send.bind(link);
+      link.send = (command, args) => (args.includes('done') ? hang() : send(command, args));
+    }
   };
 
   describe('that has succeeded', () => {

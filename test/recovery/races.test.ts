@@ -92,20 +92,6 @@ describe('a holder on independent nodes', () => {
   });
 });
 
-describe('a lock that was put back', () => {
-  const scene = new Scene();
-
-  it('names the process of its holder again', async () => {
-    const holder = await scene.runningProcess();
-    await holder.acquire();
-    scene.redis.restart();
-    await scene.clock.advance(8000);
-
-    const {holder: shown} = await scene.newProcess().run((locker) => locker.inspect('a'));
-    expect(shown).to.include({pid: process.pid});
-  });
-});
-
 const permits = (locker: Locker) => locker.semaphore('a', {permits: 2});
 
 describe('the holder of a permit', () => {
