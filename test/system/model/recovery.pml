@@ -27,7 +27,7 @@
  *   GAP_NO_COUNTER        A reader has reclaimed on a master without a counter, so a later holder cannot displace anybody there.
  *   GAP_OLD_COUNTER       A reader has reclaimed on a master with an old counter, so an exempt earlier writer displaces that reader.
  *   GAP_PASSED_ON         The release of one reader has passed the lock on to a writer, which another reader cannot displace.
- *   GAP_SECOND_SUCCESSOR  A second successor has a higher count than a reader has learned since the first takeover.
+ *   GAP_SECOND_SUCCESSOR  A second successor has a higher count than a holder has learned since the first takeover.
  *
  * Options: LEASES, TAKEOVERS, RESENDS and FORCES limit the size. With READERS, each lease is a writer or a reader. With PERMITS, each
  * lease is a permit of a semaphore of that size. Each of the others breaks one rule.
@@ -524,7 +524,7 @@ end:
       copyData(snapshot, data);
 #ifndef GAP_SECOND_SUCCESSOR
       for (i : 0 .. LEASES - 1) {
-        leases[i].isExempt = leases[i].isExempt || (takeovers < TAKEOVERS && leases[i].isShared && IS_LIVE(i) && leases[i].lastCount < data.counter)
+        leases[i].isExempt = leases[i].isExempt || (takeovers < TAKEOVERS && IS_LIVE(i) && leases[i].lastCount < data.counter)
       }
 #endif
       takeOver();
