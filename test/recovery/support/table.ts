@@ -77,7 +77,7 @@ const TESTS: Readonly<Record<TestName, Test>> = {
   thread: {
     title: 'a worker thread keeps its lock while the main thread is blocked',
     run: (scene) => expectHolderToKeepLock(scene, OTHER_HOLDERS.thread),
-    suits: ({usesHttp}) => usesHttp !== true,
+    suits: ({name}) => /^(?:ioredis|iovalkey)/.test(name),
   },
   command: {
     title: '`holdfast run` keeps its lock',
