@@ -124,7 +124,7 @@ describe('a `volatile-lru` server', () => {
       expect(await outcomeFor(newLocker(), 'a')).to.equal('eviction');
     });
 
-    it('pauses although it has filled so slowly that it has refused no write', async () => {
+    it('pauses after a slow fill, although it has refused no request of a locker', async () => {
       const rival = await runningLocker();
       const holder = newLocker();
       await Promise.all(Array.from({length: 100}, (_, index) => holder.acquire(`job:${index}`)));
@@ -137,8 +137,11 @@ describe('a `volatile-lru` server', () => {
 
       while ((await stat('evicted_keys')) === before) {
         const roomBytes = (await stat('maxmemory')) - (await stat('used_memory'));
-        await redis.set(crypto.randomUUID(), 'x'.repeat(Math.max(500, (roomBytes - 100_000) / 8)));
+        const value = 'x'.repeat(Math.max(500, (roomBytes - 100_000) / 8));
+        // The buffers of the clients count too, so Redis can refuse the last write.
+        await redis.set(crypto.randomUUID(), value).catch(() => {});
       }
+      await redis.del('most');
 
       expect(await outcomeFor(rival)).to.equal('eviction');
     });
