@@ -5,6 +5,7 @@ import {promisify} from 'node:util';
 import {rolldown} from 'rolldown';
 
 import {startReplicated} from '../../test/support/servers/start-replicated.js';
+import {otherCalls} from './calls.js';
 import {contendedRows} from './contended.js';
 import {median, nowMs, type Goal, type Line} from '../harness/figures.js';
 import {growth} from './growth.js';
@@ -14,6 +15,7 @@ import {Servers, WorkerProcess, Workers} from '../harness/processes.js';
 import {rateChecks} from './rate-checks.js';
 import {alone, record, uncontended, type Row, type Run} from '../harness/run.js';
 import {serverChecks, serverLocks} from './saturated.js';
+import {takeovers} from './takeovers.js';
 import {
   entryOf,
   libraryOf,
@@ -362,6 +364,10 @@ export const rows: Readonly<Record<string, Row>> = {
   },
 
   'rate-checks': rateChecks,
+
+  calls: otherCalls,
+
+  takeovers,
 
   import: {
     title: 'Import the library when ioredis is there',

@@ -1,7 +1,8 @@
 // One call of `runIfDue`.
 //
-//   starting ── has the lock and the window ──▶ working ──▶ ending ── its lock is surely gone
-//       └────── skips, or fails ──────────────────────────────▲
+//   starting ── has the lock and the tick ──▶ working ──▶ ending ── its lock is surely gone
+//    ▲  ├────── skips, or fails ────────────────────────────────────▲
+//    └──┴─ once more, if its process has stood still
 //
 // The promise: a tick is not lost in silence because Redis has failed. A call that finds the lock
 // busy returns false, so the holder must be somebody who runs, or throws. But if an outage lasts
@@ -15,24 +16,28 @@
 // The other machines may skip meanwhile, because the machine that is in their way has a call for
 // the new tick too.
 
-import {abortable, delay} from 'abort-controller-x';
+import {delay} from 'abort-controller-x';
 
+import {inBackground} from '../common/background.js';
 import type {Acquired, Acquirer} from '../acquire/acquirer.js';
 import {checkDone} from '../common/check.js';
 import {Deadline, onAbort} from '../common/deadline.js';
 import {outsideSections} from '../common/flow.js';
-import {QuorumError} from '../errors.js';
+import {within} from '../common/within.js';
+import {JobFailedError, LockLostError, QuorumError} from '../errors.js';
+import {nextId} from '../events.js';
 import type {Issuer} from '../issuer.js';
 import type {Lease} from '../lease/lease.js';
 import type {Quorum} from '../lease/quorum.js';
 import type {Retries} from '../lease/retries.js';
 import {holdOf, type Lock} from '../lock/lock.js';
+import {LOSS} from '../lock/loss-reasons.js';
 import type {Job} from '../options/job.js';
 import type {Request} from '../options/request.js';
 import type {RunningSections} from '../sections/running-sections.js';
 import type {Work} from '../sections/section.js';
 import {Leftover} from './leftover.js';
-import type {RunRecord, RunRecords} from './run-records.js';
+import type {RecordStep, RunRecord, RunRecords, TickState} from './run-records.js';
 
 export interface JobParts {
   readonly quorum: Quorum;
@@ -41,8 +46,8 @@ export interface JobParts {
   readonly issuer: Issuer;
   readonly sections: RunningSections;
   readonly records: RunRecords;
-  /** `signal` aborts when the present caller is refused, and `begun` when the locker closes. */
-  readonly closing: {readonly signal: AbortSignal; readonly begun: AbortSignal};
+  /** `newWork` aborts when the present caller is refused, and `begun` when the locker closes. */
+  readonly closing: {readonly newWork: AbortSignal; readonly begun: AbortSignal};
 }
 
 /** A request outlasts the deadline by this much, or its "no reply" would hide the earlier errors. */
@@ -59,12 +64,17 @@ export class JobCall {
   readonly #parts: JobParts;
   readonly #job: Job;
   readonly #record: RunRecord;
-  readonly #startedAt: number;
-  /** Aborts when this call has to make way for the next tick. */
-  readonly #overtaken = new AbortController();
+  /** When the present attempt has begun. */
+  #startedAt: number;
   /** Resolves when the work and the first release have ended. Never rejects. */
   readonly #ended: Promise<void>;
   #state: 'starting' | 'working' | 'ending' = 'starting';
+  /** What Redis has last said of this call's tick. */
+  #tick: TickState = 'due';
+  /** Set when this call has to make way for the next tick. */
+  #overtaken: QuorumError | undefined;
+  /** The deadline of the latest step. */
+  #deadline: Deadline | undefined;
   #leftover: Leftover | undefined;
 
   /** Begins the call. `earlierCalls` are the locker's calls for the same job, the oldest first. */
@@ -86,14 +96,23 @@ export class JobCall {
   /** Returns the calls of earlier ticks that Redis has held up, and tells them not to start. */
   #overtake(earlierCalls: Iterable<JobCall>): readonly JobCall[] {
     // Half a window is far more than a healthy Redis needs, and less than the time between ticks.
-    const thisTickFrom = this.#record.time - this.#job.windowMs / 2;
+    const thisTickFrom = this.#record.calledAt - this.#job.windowMs / 2;
     const heldUp: JobCall[] = [];
     for (const call of earlierCalls) {
-      if (call.#record.time > thisTickFrom) break;
-      if (call.#state === 'starting') call.#overtaken.abort(call.#failure());
+      if (call.#record.calledAt > thisTickFrom) break;
+      if (call.#state === 'starting') call.#makeWay();
       if (call.#state !== 'working') heldUp.push(call);
     }
     return heldUp;
+  }
+
+  #makeWay(): void {
+    this.#overtaken ??= this.#failure();
+    this.#deadline?.end(this.#overtaken);
+  }
+
+  #throwIfOvertaken(): void {
+    if (this.#overtaken !== undefined) throw this.#overtaken;
   }
 
   get #leftMs(): number {
@@ -106,23 +125,48 @@ export class JobCall {
     heldUp: readonly JobCall[],
     onLost: (error: unknown) => void,
   ): Promise<boolean> {
-    const {issuer} = this.#parts;
-    const lock = await issuer.tryAcquire(this.#job.request, {
-      tryAcquire: (request) => this.#tryAcquire(request, heldUp),
+    const {issuer, quorum} = this.#parts;
+    const attempt = async (request: Request): Promise<boolean> => {
+      const lock = await issuer.tryAcquire(request, {
+        tryAcquire: (limited) => this.#tryAcquire(limited, heldUp),
+      });
+      return lock !== undefined && this.#runUnder(lock, work, onLost);
+    };
+    const hasRun = await attempt(this.#job.request).catch(async (error: unknown) => {
+      if (!this.#mayTryAgainAfter(error)) throw error;
+      // The record stays the same, so a tick that this call has claimed is still its own.
+      this.#startedAt = quorum.clock.now();
+      if (await attempt({...this.#job.request, id: nextId()})) return true;
+      // The lock is busy, but its holder may be unable to run a tick that this call has claimed.
+      if (this.#tick === 'due') throw error;
+      return false;
     });
-    const hasRun = lock !== undefined && (await this.#runUnder(lock, work, onLost));
     if (!hasRun) issuer.skipped(() => this.#job.request, 0);
     return hasRun;
   }
 
-  /** Resolves to undefined if the lock is busy. */
+  /**
+   * Whether the process may have stood still before the work, as when another job blocks the event
+   * loop. The other machines have skipped meanwhile, so the tick depends on this call.
+   */
+  #mayTryAgainAfter(error: unknown): boolean {
+    if (this.#state !== 'starting' || this.#overtaken !== undefined) return false;
+    const {clock} = this.#parts.quorum;
+    const hasStoodStill = clock.blocks.causeOfDelay(this.#startedAt, clock.now()) !== 'redis';
+    return error instanceof LockLostError || (error instanceof QuorumError && hasStoodStill);
+  }
+
+  /** Resolves to undefined if the lock is busy, or the tick has had a successful run. */
   async #tryAcquire(request: Request, heldUp: readonly JobCall[]): Promise<Acquired | undefined> {
-    const {signal: closing} = this.#parts.closing;
+    const {newWork: closing} = this.#parts.closing;
     for (const call of heldUp) await this.#persist(closing, () => call.#releaseAtEnd());
+
+    // A call with nothing to run takes no lock, which could make a due call skip.
+    if ((await this.#send('look', closing)) === 'taken') return undefined;
 
     const acquired = await this.#ask(request);
     if (acquired !== undefined || heldUp.length === 0) return acquired;
-    await this.#persist(closing, (ended) => delay(ended, LATE_COPIES_MS));
+    await this.#persist(closing, ({signal}) => delay(signal, LATE_COPIES_MS));
     return this.#ask(request);
   }
 
@@ -136,7 +180,7 @@ export class JobCall {
       {...request, outlastsOutage: true, onUnconfirmed: (leases) => this.#leave(leases)},
       this.#startedAt,
     );
-    if (acquired === undefined) this.#overtaken.signal.throwIfAborted();
+    if (acquired === undefined) this.#throwIfOvertaken();
     return acquired;
   }
 
@@ -149,43 +193,76 @@ export class JobCall {
     // The claim is a part of the section, so that a locker which closes lets this tick have its run.
     const section = this.#parts.sections.begin(lock);
     let stopWatching: (() => void) | undefined;
+    let hasEndedAfterWork = false;
+    let isRecordMissing = false;
     try {
-      if (!(await this.#claimWindow(lock))) return false;
+      if (!(await this.#claimTick(lock))) return false;
       lock.assertHeld();
+      this.#state = 'working';
       // Work that hangs throws nothing, so the caller is told at once. The section goes on, because
       // a release would let the next run begin while this run is still stopping.
       stopWatching = onAbort(lock.signal, () => hold.isDetached || onLost(lock.signal.reason));
       checkDone('work', await section.enter(() => Promise.resolve(work(lock))));
+      section.endFlow();
+      stopWatching();
+      const {isUsable: wasUsable, deadline} = hold;
+      hold.throwIfLost();
+      if (!hold.isDismissed) isRecordMissing = !(await this.#recordSuccess());
+      // Another job can block the process during that request, when the work needs no lock any more.
+      const hasExpired = this.#parts.quorum.clock.now() >= deadline;
+      hasEndedAfterWork = wasUsable && (hasExpired || hold.isDismissed);
+    } catch (error) {
+      stopWatching?.();
+      hold.stopWork(LOSS.sectionFailed);
+      throw error;
     } finally {
       stopWatching?.();
       section.endFlow();
       await this.#release(lock);
+      // The release can have outlasted a short outage.
+      if (isRecordMissing && !hold.lease.hasReleaseFailed) inBackground(this.#recordSuccess());
       section.end();
     }
-    hold.throwIfLost();
+    if (!hasEndedAfterWork) hold.throwIfLost();
     return true;
   }
 
-  /** Resolves to whether the window belongs to this call, which then counts as working. */
-  async #claimWindow(lock: Lock): Promise<boolean> {
-    const {records, issuer} = this.#parts;
+  /** Resolves to whether the tick belongs to this call. */
+  async #claimTick(lock: Lock): Promise<boolean> {
     try {
-      const isDue = await this.#persist(lock.signal, (signal) =>
-        records.claim(this.#record, this.#leftMs + AFTER_DEADLINE_MS, signal),
-      );
-      this.#overtaken.signal.throwIfAborted();
-      if (isDue) this.#state = 'working';
-      return isDue;
+      const tick = await this.#send('begun', lock.signal);
+      this.#throwIfOvertaken();
+      // This call has the lock, so the other run has ended or has lost its lock.
+      if (tick === 'unfinished') throw new JobFailedError([this.#job.name]);
+      return tick === 'due';
     } catch (error) {
       // A lost lock has had its event already.
-      if (!(error instanceof QuorumError)) throw error;
-      throw await issuer.failed(this.#job.request, this.#startedAt, error);
+      if (!(error instanceof QuorumError || error instanceof JobFailedError)) throw error;
+      throw await this.#parts.issuer.failed(this.#job.request, this.#startedAt, error);
     }
+  }
+
+  async #send(step: RecordStep, signal: AbortSignal): Promise<TickState> {
+    this.#tick = await this.#persist(signal, (deadline) =>
+      this.#parts.records.send(step, this.#record, this.#leftMs + AFTER_DEADLINE_MS, deadline),
+    );
+    return this.#tick;
+  }
+
+  /** Resolves to whether that has worked. It does not hold the release up for long. */
+  #recordSuccess(): Promise<boolean> {
+    const {records, retries, closing} = this.#parts;
+    this.#state = 'ending';
+    const sending = records.send('done', this.#record, retries.askOnceMs, closing.newWork);
+    return within(this.#job.request.timing.marginMs, sending).then(
+      () => true,
+      () => false,
+    );
   }
 
   async #release(lock: Lock): Promise<void> {
     const {lease} = holdOf(lock);
-    this.#state = 'ending';
+    if (this.#state === 'working') this.#state = 'ending';
     await outsideSections(() => lock.release());
     if (lease.hasReleaseFailed) this.#leave([lease]);
   }
@@ -203,22 +280,16 @@ export class JobCall {
   }
 
   /** Repeats a step after failures of Redis, until the call is overtaken or at its deadline. */
-  async #persist<T>(signal: AbortSignal, step: (ended: AbortSignal) => Promise<T>): Promise<T> {
+  async #persist<T>(signal: AbortSignal, step: (deadline: Deadline) => Promise<T>): Promise<T> {
     const {quorum, retries, acquirer} = this.#parts;
-    const signals = [signal, this.#overtaken.signal];
-    const deadline = new Deadline(
-      this.#leftMs,
-      signals,
-      () => this.#failure(),
-      quorum.nodes.gathering,
-    );
-    const {signal: ended} = deadline;
+    signal.throwIfAborted();
+    this.#throwIfOvertaken();
+    const timedOut = (): Error => this.#failure();
+    const deadline = new Deadline(this.#leftMs, [signal], timedOut, quorum.nodes.gathering);
+    this.#deadline = deadline;
+    const onFailure = (error: QuorumError): void => acquirer.noteFailure(this.#job.request, error);
     try {
-      ended.throwIfAborted();
-      return await retries.run(() => abortable(ended, step(ended)), {
-        signal: ended,
-        onFailure: (error) => acquirer.noteFailure(this.#job.request, error),
-      });
+      return await retries.runUntil(deadline, () => step(deadline), onFailure);
     } finally {
       deadline.close();
     }

@@ -6,7 +6,7 @@ import type {Request} from '../options/request.js';
 
 export const LOSS = {
   notOwned:
-    'Redis says that its token does not own it: it was released by force, deleted or has expired. Unless somebody has released it on purpose, check that Redis does not evict keys, and has not restarted or failed over',
+    'Redis says that its token does not own it: it was released by force, deleted or has expired. Unless somebody has released it on purpose, check that Redis does not evict keys, and that nothing flushes it',
   stolen: 'it was stolen: another caller has taken it over',
   notExtended: 'it could not be extended in time',
   released: 'it was released',
@@ -15,6 +15,7 @@ export const LOSS = {
     'it was adopted before, has expired or was released. Acquire the lock anew, or pass `detach` a longer time',
   lockerClosed:
     'its locker was closed. To let work finish first, call `locker.close({waitMs})` with enough time',
+  sectionFailed: 'its section has thrown an error, so the rest of its work has to stop',
   outerSectionEnded:
     'the section around it has ended. Await the inner section before the outer one returns',
 } as const;

@@ -6,6 +6,7 @@ import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
 import {expectRejection, rejectionOf} from '../support/rejection.js';
+import {TestLocker} from '../support/test-locker.js';
 import {clocksAhead} from '../support/time-jump.js';
 import {until} from '../support/until.js';
 import {nextWarning} from '../support/warning.js';
@@ -83,7 +84,7 @@ describe('the events of a locker', () => {
   it('tell when the heartbeat extends a lock', async () => {
     let aheadMs = 0;
     const clocks = clocksAhead(() => aheadMs);
-    await using holder = new Locker(topology.connect(), {ttlMs: 60_000, clocks});
+    await using holder = new TestLocker(topology.connect(), {ttlMs: 60_000, clocks});
     let isExtended = false;
     holder.on('extended', () => (isExtended = true));
     await holder.acquire(newName());
@@ -270,7 +271,7 @@ describe('the events of a locker', () => {
   it('refuse an event that does not exist, and a listener that is not a function', () => {
     expect(() => locker.on('lots' as 'lost', () => {})).to.throw(
       TypeError,
-      'Expected `event` to be one of waiting, waited, acquired, failed, extended, released, lost, skipped, rateLimit:waiting, rateLimit:started, rateLimit:failed, rateLimit:refused, got "lots"',
+      'Expected `event` to be one of waiting, waited, acquired, failed, extended, released, lost, skipped, rateLimit:waiting, rateLimit:started, rateLimit:failed, rateLimit:refused, recovery:paused, got "lots"',
     );
     expect(() => locker.on('lost', undefined as never)).to.throw(TypeError, 'listener');
   });

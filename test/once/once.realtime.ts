@@ -48,7 +48,7 @@ for (const layout of [oneNode, cluster]) {
 
       run.work.resolve({token: 'a', at: new Date(0)});
 
-      const expected = {token: 'a', at: '1970-01-01T00:00:00.000Z'};
+      const expected = {token: 'a', at: new Date(0)};
       for (const call of [run.result, ...calls]) expect(await call).to.deep.equal(expected);
     });
 
@@ -144,8 +144,11 @@ for (const layout of [oneNode, cluster]) {
     it('returns the result of a later run when its lock was lost, and keeps that one', async () => {
       const name = newName();
       const late = await begin<string>(name, 9000);
+      const lost: string[] = [];
+      one.on('lost', ({resources}) => lost.push(...resources));
       await other.forceRelease(name);
-      await until(() => !late.lock.isHeld);
+      // Work that asks its lock counts as told to stop, and gets no result.
+      await until(() => lost.includes(name));
       await other.once(name, () => 'newer', {keepMs: 9000});
 
       late.work.resolve('older');

@@ -1,8 +1,11 @@
 import {Redis as Upstash} from '@upstash/redis';
 import {expect} from 'chai';
 import {Locker, QuorumError} from 'holdfast';
+import {FencedResource, tryIncrement} from 'holdfast/utilities';
 
 import {newName} from '../../support/names.js';
+import {rejectionOf} from '../../support/rejection.js';
+import {call} from '../../support/servers/group.js';
 import {startProxy, type Proxy} from '../../support/servers/proxy.js';
 import {until} from '../../support/until.js';
 import {libraries, type Library, type Opened} from '../../support/clients/clients.js';
@@ -47,6 +50,55 @@ for (const {topology, start} of places) {
         expect(lost).to.deep.equal([]);
         await locker.close();
         await close();
+      });
+
+      it(`a utility throws, and does not count twice, with ${library.name}`, async () => {
+        const {client, close, proxies} = await openThroughProxies(library, servers);
+        const key = newName();
+        const sold = async (): Promise<number> =>
+          (await tryIncrement(direct.client, key, 0, 20)).value;
+        // The server has to know the script.
+        await tryIncrement(client, key, 0, 20);
+
+        const selling = loseReplies(
+          proxies,
+          () => tryIncrement(client, key, 3, 20),
+          async () => (await sold()) > 0,
+        );
+        const error = await rejectionOf(selling);
+        // A second copy would go before the next call that works.
+        await until(() => tryIncrement(client, key, 0, 20).then(Boolean, () => false));
+        await close();
+
+        expect(error).to.be.an.instanceOf(Error);
+        expect(await sold()).to.equal(3);
+      });
+
+      it(`a utility that only reads is repeated, with ${library.name}`, async () => {
+        const {client, close, proxies} = await openThroughProxies(library, servers);
+        const resource = new FencedResource(client, newName());
+        await resource.write(1, 'first');
+        const readsSoFar = async (): Promise<string> =>
+          String(
+            await Promise.all(
+              servers.direct.masters.map(async ({host, port}) =>
+                /cmdstat_hmget:calls=\d+/.exec(
+                  String(await call({url: `redis://${host}:${port}`}, 'INFO', 'commandstats')),
+                ),
+              ),
+            ),
+          );
+        const before = await readsSoFar();
+
+        const outcome = await loseReplies(
+          proxies,
+          () => resource.read().catch((error: {code?: string}) => error.code),
+          async () => (await readsSoFar()) !== before,
+        );
+        await close();
+
+        // A client that repeats no command by itself throws its own error.
+        expect(outcome).to.not.equal('ERR_REPLY_LOST');
       });
     }
 

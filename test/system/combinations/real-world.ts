@@ -128,13 +128,21 @@ class RealWorld implements World {
     return [...this.#direct.keys()];
   }
 
+  meetingsOf(): [] {
+    return [];
+  }
+
+  masterOf(): never {
+    return this.inject();
+  }
+
   inject(): never {
     throw new Error('Real servers and processes have no faults here');
   }
 
   async close(): Promise<number> {
     clearInterval(this.#watch);
-    await Promise.all(this.participants.map(({locker}) => locker.close()));
+    await Promise.all(this.participants.map(({locker}) => locker.close({waitMs: 0})));
     await this.participants[0]?.observer.close();
     await Promise.all([...this.#sleeping, ...this.#opened.map((opened) => opened.close())]);
     // The clients need a moment.

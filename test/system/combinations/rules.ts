@@ -8,6 +8,8 @@ export type Rule =
   | 'fence'
   /** A lock is kept until its caller ends it. */
   | 'loss'
+  /** After a takeover, a call gets no lock during its pause, and is not told that the lock is busy. */
+  | 'pause'
   /** A holder learns that its lock was taken from it. */
   | 'theft'
   /** A holder does not keep its lock for longer than `close` or `resignGraceMs` allows. */
@@ -42,7 +44,7 @@ export type Rule =
   | 'description'
   /** Work runs once for all who want its result. */
   | 'once'
-  /** A job has at most one run in a window, and its call says whether it has run. */
+  /** A tick has at most one run, and a call says whether it has run or another run has failed. */
   | 'job'
   /** No more calls start than a rate limit allows. */
   | 'rate'

@@ -2,12 +2,14 @@ import {register} from 'node:module';
 import {parentPort, workerData} from 'node:worker_threads';
 
 import {treatUnexpectedAsUnhandled} from '../../support/unhandled-rejections.js';
+import {hideOwnWarnings} from '../../support/warning.js';
 import {CONTROLS, MUTATIONS} from './mutations.js';
 import {planOf} from './plan.js';
 import type {WorkerTask, Report} from './simulate-seeds.js';
 
 // It runs in a worker thread, because a run replaces the clocks and timers of its thread.
 Error.stackTraceLimit = 0;
+hideOwnWarnings();
 treatUnexpectedAsUnhandled();
 const {from, step, to, mutation = '', otherVersion, stopsAtFailure} = workerData as WorkerTask;
 
@@ -28,7 +30,7 @@ let report: Report = {seeds: 0, sections: 0, raises: 0, failures: []};
 for (let seed = from; seed < to; seed += step) {
   const {history, sections, raises, ...outcome} =
     contention === undefined
-      ? await simulate(planOf(seed, plan), versions)
+      ? await simulate(planOf(seed, {...plan, hasOlderVersion: versions.length > 1}), versions)
       : await countTurns(seed, contention);
   const violations = outcome.violations.filter((text) => finds?.test(text) !== false);
   const failures = violations.length === 0 ? [] : [{seed, violations, history}];

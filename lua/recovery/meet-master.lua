@@ -1,0 +1,112 @@
+-- Say who this master is, and whether it has taken over from another master or may have evicted
+-- locks.
+--
+-- The marker shares those findings with all processes. It is a hash, and times are on this server's
+-- clock. A marker that names another master has come with a snapshot or from replication.
+--
+--   id         the master that has written the marker
+--   metAt      when a locker has first met that master, which has granted no lock before
+--   since      when that master has taken over at the latest, or 0 if there is no sign of that
+--   evictedAt  when a meeting has last found evictions that can have reached locks, or 0
+--   counts     "<evictions> <flushes> <time>" of a recent meeting, with a `volatile-*` policy
+--
+-- KEYS[1]  the key by which a Cluster or a proxy chooses the server; it is not touched
+-- KEYS[2]  optional: the marker
+-- ARGV[1]  the ID of the master that the locker has met at KEYS[1] before, or ""
+-- ARGV[2]  how many milliseconds ago the locker has last heard from that master, or ""
+-- ARGV[3]  how many milliseconds ago the locker has last been unable to reach Redis, or ""
+-- ARGV[4]  `counts` of the locker's latest meeting with that master, in case there is no marker
+-- Returns  {"master", its ID, its Lua address, for how long it has run, `since`, the present time,
+--          its memory state, `evictedAt`, `counts`};
+--          {"replica"}; {"forbidden"} if the user must not run INFO; or else {"anonymous"}
+--
+-- @include server-ms recovery/identity recovery/eviction
+local _, markerKey = KEYS[1], KEYS[2]
+local knownId, knownCounts = ARGV[1], ARGV[4]
+local heardAgoMs, cutOffAgoMs = tonumber(ARGV[2]) or math.huge, tonumber(ARGV[3]) or math.huge
+
+-- By default, the snapshot of a server that is in use is at most an hour old.
+local MARKER_TTL_MS = 7200000
+-- An unchanged marker gets its TTL again only this often, because each write is replicated.
+local REWRITE_MS = 240000
+-- A client can take this long to notice that its server is back.
+local RECONNECT_MS = 2000
+-- A server loads its snapshot at least this fast.
+local LOADED_BYTES_PER_MS = 10000
+-- A locker that holds a lock meets a `volatile-*` server every few seconds. So with older counts,
+-- nobody has held a lock when the keys were evicted.
+local MAX_COUNTS_AGE_MS = 60000
+-- Unchanged counts get the present time only this often.
+local RECOUNT_MS = 10000
+
+local id, ranMs, wasPromoted = readIdentity()
+if id == false then return {'replica'} end
+if not id then
+  local _, failure = infoOf('server')
+  local isForbidden = failure and (failure:find('ACL') or failure:find('user executing'))
+  return {isForbidden and 'forbidden' or 'anonymous'}
+end
+local now = serverMs()
+
+-- A master forgets its term an hour after its last replica has gone, and is still the same master.
+local function isPredecessor(other)
+  if not other or other == '' or other == id then return false end
+  return wasPromoted or other:sub(1, PROCESS_LENGTH) ~= id:sub(1, PROCESS_LENGTH)
+end
+
+-- Returns when this master has taken over at the latest. Redis does not say when it was promoted,
+-- or when it had loaded its data, so its size and the locker's own experience stand in.
+local function takeoverTime(metAt)
+  if wasPromoted then return metAt end
+  local loadMs = (tonumber(fieldIn(infoOf('memory'), '\nused_memory')) or 0) / LOADED_BYTES_PER_MS
+  local servedMs = math.max(0, math.floor(ranMs - loadMs))
+  if not isPredecessor(knownId) then return math.min(metAt, now - servedMs) end
+  local hasRunBesidePredecessor = ranMs > heardAgoMs
+  if hasRunBesidePredecessor then return metAt end
+  return math.min(metAt, now - math.min(servedMs, cutOffAgoMs + RECONNECT_MS))
+end
+
+-- Returns the present counts, and whether an eviction since the earlier counts can have reached
+-- locks. A flush leaves few keys with a TTL too, of a cache whose evictions were harmless.
+local function recount(earlier, evictions, flushes)
+  if not evictions then return '', false end
+  local present = string.format('%.0f %.0f %.0f', evictions, flushes, now)
+  local evictionsBefore, flushesBefore, countedAt = earlier:match('^(%d+) (%d+) (%d+)$')
+  if tonumber(flushesBefore) ~= flushes then return present, false end
+  local ageMs = now - countedAt
+  if evictions <= tonumber(evictionsBefore) then
+    return ageMs < RECOUNT_MS and earlier or present, false
+  end
+  return present, ageMs < MAX_COUNTS_AGE_MS and hasFewKeysWithTtl()
+end
+
+local fields = {'id', 'metAt', 'since', 'evictedAt', 'counts'}
+local marker = markerKey and redis.pcall('HMGET', markerKey, unpack(fields)) or {}
+local isOwnMarker = marker[1] and not isPredecessor(marker[1])
+local metAt = math.min(now, isOwnMarker and tonumber(marker[2]) or now)
+local since = math.min(now, isOwnMarker and tonumber(marker[3]) or 0)
+if isPredecessor(marker[1]) or isPredecessor(knownId) then
+  since = math.max(since, takeoverTime(metAt))
+end
+
+local memoryState, evictions, flushes = readMemoryState()
+if isPredecessor(knownId) then knownCounts = string.format('0 0 %.0f', now) end
+local counts, mayHaveEvictedLocks =
+  recount(isOwnMarker and marker[5] or knownCounts, evictions, flushes)
+local evictedAt = math.min(now, isOwnMarker and tonumber(marker[4]) or 0)
+if mayHaveEvictedLocks then evictedAt = now end
+
+if markerKey and not marker.err then
+  local isSame = marker[1] == id and tonumber(marker[3]) == since and marker[5] == counts
+  -- A marker with a TTL would be evicted together with the locks.
+  local needsTtl = not evictions
+  if not isSame or (needsTtl and redis.call('PTTL', markerKey) < MARKER_TTL_MS - REWRITE_MS) then
+    -- A server that refuses writes must still say who it is. DEL removes the TTL, and comes first
+    -- because a server that is out of memory refuses HSET as the first write.
+    redis.pcall('DEL', markerKey)
+    redis.pcall('HSET', markerKey,
+      'id', id, 'metAt', metAt, 'since', since, 'evictedAt', evictedAt, 'counts', counts)
+    if needsTtl then redis.pcall('PEXPIRE', markerKey, MARKER_TTL_MS) end
+  end
+end
+return {'master', id, tostring(redis), ranMs, since, now, memoryState, evictedAt, counts}

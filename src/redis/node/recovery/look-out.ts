@@ -1,0 +1,103 @@
+// Meets the masters of a client while no lock is wanted. Redis does not say when it was promoted, so
+// a pause counts from the first meeting, and a quiet service would otherwise wait for a failover that
+// is long past. A locker that has met its master also knows the next one for a successor, even if
+// that successor starts empty.
+//
+// A client of one connection says when it has connected. The other clients do not, and a Cluster can
+// change its masters without closing a connection, so those clients are asked every few seconds.
+
+import {inBackground} from '../../../common/background.js';
+import {unref} from '../../../common/runtime.js';
+import {NodeError} from '../../../errors.js';
+import type {Node} from '../node.js';
+import type {KnownMasters} from './known-masters.js';
+
+const POLL_MS = 5000;
+
+/** A client keeps each request to a silent server, so the time between polls doubles up to this. */
+const MAX_POLL_MS = 300_000;
+
+/** One locker looks out for all lockers of its client. */
+const watched = new WeakSet<KnownMasters>();
+
+export class LookOut {
+  readonly #node: Node;
+  /** The key for the first meeting, which a Redis user who may lock is allowed to name. */
+  readonly #firstKey: string;
+  #state: 'idle' | 'watching' | 'closed' = 'idle';
+  #stopListening: (() => void) | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #pollMs = POLL_MS;
+
+  constructor(node: Node, keyPrefix: string) {
+    this.#node = node;
+    this.#firstKey = `${keyPrefix}recovery`;
+  }
+
+  /** Begins to look out, unless another locker does. A client over HTTP pays for each request. */
+  start(): void {
+    const {client, knownMasters} = this.#node;
+    if (this.#state !== 'idle' || client.own === undefined || watched.has(knownMasters)) return;
+    this.#state = 'watching';
+    watched.add(knownMasters);
+    this.#stopListening = client.own.onClientConnected?.(() => {
+      knownMasters.reconnected();
+      inBackground(this.#look(0));
+    });
+    if (knownMasters.version === 0) this.#lookIn(0);
+    else if (this.#isPolling) this.#lookIn(POLL_MS);
+  }
+
+  close(): void {
+    this.#stop();
+    this.#state = 'closed';
+  }
+
+  get #isPolling(): boolean {
+    return this.#node.client.own?.onClientConnected === undefined;
+  }
+
+  #stop(): void {
+    if (this.#state !== 'watching') return;
+    this.#state = 'idle';
+    watched.delete(this.#node.knownMasters);
+    this.#stopListening?.();
+    clearTimeout(this.#timer);
+  }
+
+  #lookIn(ms: number): void {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => inBackground(this.#look(POLL_MS)), ms);
+    unref(this.#timer);
+  }
+
+  /** Meets each master that has not been heard for `silentMs`. */
+  async #look(silentMs: number): Promise<void> {
+    const node = this.#node;
+    const isClosed = node.client.refusal?.() !== undefined;
+    // Nobody closes the locker of `holdfast/redlock`, which a timer would keep in memory for ever.
+    if (isClosed && this.#isPolling) return this.#stop();
+
+    const canAsk = !isClosed && node.client.own?.isClientConnecting() === false;
+    const keys = canAsk ? this.#keysToMeet(silentMs) : [];
+    const meetings = keys.map((key) => node.serverOf(key).masterCheck.lookOut(key));
+    const replyCodes = new Set(
+      (await Promise.allSettled(meetings)).flatMap((result) =>
+        'reason' in result && result.reason instanceof NodeError ? [result.reason.replyCode] : [],
+      ),
+    );
+    const isSilent = replyCodes.has(undefined);
+    this.#pollMs = isSilent ? Math.min(2 * this.#pollMs, MAX_POLL_MS) : POLL_MS;
+    const goesOn = this.#isPolling || replyCodes.has('LOADING');
+    if (this.#state === 'watching' && goesOn) this.#lookIn(this.#pollMs);
+  }
+
+  #keysToMeet(silentMs: number): readonly string[] {
+    const {client, knownMasters: known} = this.#node;
+    if (known.anonymousAt > -Infinity || known.areIdsMeaningless) return [];
+    // The client of a Cluster would have to connect to masters that the application never uses.
+    if (known.all.length === 0) return client.isCluster === true ? [] : [this.#firstKey];
+    const silent = known.all.filter(({heardAt}) => known.now() - heardAt >= silentMs);
+    return silent.map(({route}) => route.key);
+  }
+}
