@@ -1,11 +1,18 @@
 import {BEHIND_TWEMPROXY} from './support/behind-twemproxy.js';
 import {SETUPS, testCells} from './support/table.js';
 
+/**
+ * Version 5 of `redis` cannot connect to twemproxy. And that proxy hides a restart from an idle
+ * client, so the pause counts from the start of the server, and no meeting is needed.
+ */
+const IMPOSSIBLE = /twemproxy, redis 5|^quiet: twemproxy/;
+
 describe('after a takeover, on every setup and with every client', function () {
   this.timeout(180_000);
 
   // The cells run together, so the option `-g` of mocha would not keep any from running.
-  testCells([...SETUPS, BEHIND_TWEMPROXY], (cell) =>
-    new RegExp(process.env['CELLS'] ?? '').test(cell),
+  testCells(
+    [...SETUPS, BEHIND_TWEMPROXY],
+    (cell) => !IMPOSSIBLE.test(cell) && new RegExp(process.env['CELLS'] ?? '').test(cell),
   );
 });
