@@ -11,6 +11,7 @@ import {
   type Introduction,
   type NoIntroduction,
 } from '../../../protocol/recovery.js';
+import {nameKeys} from '../../../redis/check-scripts.generated.js';
 import type {AdaptedClient, RedisClient} from '../../../redis/clients/client.js';
 import {runScript} from '../../../redis/clients/run-script.js';
 import {meetMaster} from '../../../redis/scripts.generated.js';
@@ -53,6 +54,6 @@ export function findMarkerError(
 ): Promise<string | undefined> {
   // Outside a Cluster, a meeting names both keys, which some proxies refuse.
   const keys = client.isCluster === true ? [masterMarkerKey(0)] : [lockKey, masterMarkerKey()];
-  const naming = client.send('EVAL', ['return 1', String(keys.length), ...keys]);
+  const naming = runScript(client, nameKeys, keys, []);
   return within(REPLY_WITHIN_MS, naming).then(() => undefined, messageOf);
 }
