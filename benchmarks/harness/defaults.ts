@@ -37,7 +37,11 @@ const PEER_SECTIONS: Readonly<Record<string, (client: Redis) => Sections['using'
       const lost = new AbortController();
       const mutex = new Mutex(client, name, {onLockLost: () => lost.abort()});
       await mutex.acquire();
-      await work(lost.signal).finally(() => mutex.release());
+      try {
+        await work(lost.signal);
+      } finally {
+        await mutex.release();
+      }
     };
   },
 
