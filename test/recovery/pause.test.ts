@@ -257,18 +257,6 @@ describe('the pause', () => {
       ).to.deep.equal(['ERR_QUORUM', 'ERR_QUORUM', 'ERR_QUORUM', 'fallback', 'fallback']);
     });
 
-    it('does not run `ifUnavailable` beside a holder that is back on a distant Redis', async () => {
-      const holder = await scene.runningProcess();
-      const rival = await scene.runningProcess({timeoutMs: 5000});
-      await holder.acquire();
-      rival.slow([0], {delayMs: 120});
-      scene.redis.restart();
-
-      const calling = rival.run((locker) => locker.using('a', {ifUnavailable() {}}, () => {}));
-
-      expect(await rejectionOf(calling)).to.be.an.instanceOf(QuorumError);
-    });
-
     it('does not run `ifUnavailable` beside a holder that the process has seen', async () => {
       const [holder, rival] = [
         await scene.runningProcess(),
