@@ -30,11 +30,12 @@ import type {Issuer} from '../issuer.js';
 import type {Lease} from '../lease/lease.js';
 import type {Quorum} from '../lease/quorum.js';
 import type {Retries} from '../lease/retries.js';
+import type {Hold} from '../lock/hold.js';
 import {holdOf, type Lock} from '../lock/lock.js';
 import {LOSS} from '../lock/loss-reasons.js';
 import type {Job} from '../options/job.js';
 import type {Request} from '../options/request.js';
-import type {RunningSections} from '../sections/running-sections.js';
+import type {RunningSection, RunningSections} from '../sections/running-sections.js';
 import type {Work} from '../sections/section.js';
 import {Leftover} from './leftover.js';
 import type {RecordStep, RunRecord, RunRecords, TickState} from './run-records.js';
@@ -76,6 +77,7 @@ export class JobCall {
   /** The deadline of the latest step. */
   #deadline: Deadline | undefined;
   #leftover: Leftover | undefined;
+  #isSuccessUnrecorded = false;
 
   /** Begins the call. `earlierCalls` are the locker's calls for the same job, the oldest first. */
   constructor(parts: JobParts, job: Job, work: Work<unknown>, earlierCalls: Iterable<JobCall>) {
@@ -192,39 +194,55 @@ export class JobCall {
     const hold = holdOf(lock);
     // The claim is a part of the section, so that a locker which closes lets this tick have its run.
     const section = this.#parts.sections.begin(lock);
-    let stopWatching: (() => void) | undefined;
-    let hasEndedAfterWork = false;
-    let isRecordMissing = false;
+    let isLossHarmless: boolean;
     try {
       if (!(await this.#claimTick(lock))) return false;
-      lock.assertHeld();
-      this.#state = 'working';
-      // Work that hangs throws nothing, so the caller is told at once. The section goes on, because
-      // a release would let the next run begin while this run is still stopping.
-      stopWatching = onAbort(lock.signal, () => hold.isDetached || onLost(lock.signal.reason));
-      checkDone('work', await section.enter(() => Promise.resolve(work(lock))));
-      section.endFlow();
-      stopWatching();
-      const {isUsable: wasUsable, deadline} = hold;
-      hold.throwIfLost();
-      if (!hold.isDismissed) isRecordMissing = !(await this.#recordSuccess());
-      // Another job can block the process during that request, when the work needs no lock any more.
-      const hasExpired = this.#parts.quorum.clock.now() >= deadline;
-      hasEndedAfterWork = wasUsable && (hasExpired || hold.isDismissed);
+      await this.#work(lock, section, work, onLost);
+      isLossHarmless = await this.#finish(hold);
     } catch (error) {
-      stopWatching?.();
       hold.stopWork(LOSS.sectionFailed);
       throw error;
     } finally {
-      stopWatching?.();
       section.endFlow();
       await this.#release(lock);
-      // The release can have outlasted a short outage.
-      if (isRecordMissing && !hold.lease.hasReleaseFailed) inBackground(this.#recordSuccess());
       section.end();
     }
-    if (!hasEndedAfterWork) hold.throwIfLost();
+    if (!isLossHarmless) hold.throwIfLost();
     return true;
+  }
+
+  async #work(
+    lock: Lock,
+    section: RunningSection,
+    work: Work<unknown>,
+    onLost: (error: unknown) => void,
+  ): Promise<void> {
+    const hold = holdOf(lock);
+    lock.assertHeld();
+    this.#state = 'working';
+    // Work that hangs throws nothing, so the caller is told at once. The section goes on, because a
+    // release would let the next run begin while this run is still stopping.
+    const stopWatching = onAbort(lock.signal, () => hold.isDetached || onLost(lock.signal.reason));
+    try {
+      checkDone('work', await section.enter(() => Promise.resolve(work(lock))));
+      section.endFlow();
+    } finally {
+      stopWatching();
+    }
+  }
+
+  /**
+   * Records the success of the work. Resolves to whether the lock has ended during that request in a
+   * way that cannot have harmed the work: another job has blocked the process, or the locker closes.
+   *
+   * @throws {LockLostError} if the lock was lost during the work.
+   */
+  async #finish(hold: Hold): Promise<boolean> {
+    const {isUsable: wasUsable, deadline} = hold;
+    hold.throwIfLost();
+    if (!hold.isDismissed) await this.#recordSuccess();
+    const hasExpired = this.#parts.quorum.clock.now() >= deadline;
+    return wasUsable && (hasExpired || hold.isDismissed);
   }
 
   /** Resolves to whether the tick belongs to this call. */
@@ -249,15 +267,14 @@ export class JobCall {
     return this.#tick;
   }
 
-  /** Resolves to whether that has worked. It does not hold the release up for long. */
-  #recordSuccess(): Promise<boolean> {
+  /** Never rejects, and does not hold the release up for long. */
+  async #recordSuccess(): Promise<void> {
     const {records, retries, closing} = this.#parts;
     this.#state = 'ending';
     const sending = records.send('done', this.#record, retries.askOnceMs, closing.newWork);
-    return within(this.#job.request.timing.marginMs, sending).then(
-      () => true,
-      () => false,
-    );
+    await within(this.#job.request.timing.marginMs, sending).catch(() => {
+      this.#isSuccessUnrecorded = true;
+    });
   }
 
   async #release(lock: Lock): Promise<void> {
@@ -265,6 +282,8 @@ export class JobCall {
     if (this.#state === 'working') this.#state = 'ending';
     await outsideSections(() => lock.release());
     if (lease.hasReleaseFailed) this.#leave([lease]);
+    // The release has outlasted a short outage, so a second try may get through.
+    else if (this.#isSuccessUnrecorded) inBackground(this.#recordSuccess());
   }
 
   /** Lets the next tick repeat the release of these leases. */
