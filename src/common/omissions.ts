@@ -1,6 +1,6 @@
 // Web frameworks send the message of an error to the visitor. So hosts, process IDs, labels and
-// addresses stand in the fields of an error, and its message omits them. This file knows what each
-// message omits, and puts that back for those who operate the application.
+// addresses stand in the fields of an error, and the message omits these details. This file adds the
+// details to the message again, for those who operate the application.
 
 import {findCause} from './find-cause.js';
 import {messageOf} from './message-of.js';

@@ -27,7 +27,7 @@ export const ANY_MEMORY = '*';
 
 export const endOfAddress = (luaAddress: string): string => luaAddress.slice(-12);
 
-/** Whether a memory state is that of a master that evicts only keys with a TTL. */
+/** Whether the memory state says that the master evicts only keys with a TTL. */
 export const canEvictLocks = (memoryState: string): boolean => memoryState !== '.';
 
 /** Whether such a master is at least half full. */
