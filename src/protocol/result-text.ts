@@ -95,8 +95,9 @@ function isPlain(value: unknown, depth = 0): boolean {
   const data: unknown =
     'toJSON' in value && typeof value.toJSON === 'function' ? value.toJSON() : value;
   if (typeof data !== 'object' || data === null) return true;
-  const parts: readonly unknown[] = Array.isArray(data) ? data : Object.values(data);
-  return parts.every((part) => isPlain(part, depth + 1));
+  if (Array.isArray(data)) return data.every((item) => isPlain(item, depth + 1));
+  // `Object.values` is slower.
+  return Object.keys(data).every((key) => isPlain(Reflect.get(data, key), depth + 1));
 }
 
 /** The replacer of `JSON.stringify`, which has already called the `toJSON` of a date or a buffer. */
