@@ -194,11 +194,11 @@ export class JobCall {
     const hold = holdOf(lock);
     // The claim is a part of the section, so that a locker which closes lets this tick have its run.
     const section = this.#parts.sections.begin(lock);
-    let isLossHarmless: boolean;
+    let lossCountsUntil: number;
     try {
       if (!(await this.#claimTick(lock))) return false;
       await this.#work(lock, section, work, onLost);
-      isLossHarmless = await this.#finish(hold);
+      lossCountsUntil = await this.#finish(hold);
     } catch (error) {
       hold.stopWork(LOSS.sectionFailed);
       throw error;
@@ -207,7 +207,7 @@ export class JobCall {
       await this.#release(lock);
       section.end();
     }
-    if (!isLossHarmless) hold.throwIfLost();
+    if (this.#parts.quorum.clock.now() < lossCountsUntil) hold.throwIfLost();
     return true;
   }
 
@@ -232,17 +232,18 @@ export class JobCall {
   }
 
   /**
-   * Records the success of the work. Resolves to whether the lock has ended during that request in a
-   * way that cannot have harmed the work: another job has blocked the process, or the locker closes.
+   * Records the success of the work. Resolves to the time until which news of a lost lock can still
+   * concern the work. Later, the lock has only expired because another job has blocked the process.
    *
    * @throws {LockLostError} if the lock was lost during the work.
    */
-  async #finish(hold: Hold): Promise<boolean> {
+  async #finish(hold: Hold): Promise<number> {
     const {isUsable: wasUsable, deadline} = hold;
     hold.throwIfLost();
     if (!hold.isDismissed) await this.#recordSuccess();
-    const hasExpired = this.#parts.quorum.clock.now() >= deadline;
-    return wasUsable && (hasExpired || hold.isDismissed);
+    if (!wasUsable) return Infinity;
+    // The locker has told the work to stop only after its end.
+    return hold.isDismissed ? -Infinity : deadline;
   }
 
   /** Resolves to whether the tick belongs to this call. */

@@ -52,6 +52,19 @@ describe('the outcome of a run', () => {
     expect(await ended(call(other))).to.deep.equal([false]);
   });
 
+  it('is a success if the lock expires between the record and the release', async () => {
+    const skipTwoTtls = (): void => {
+      one.machine.clocks.step(2 * TTL_MS);
+      void scene.send('DEL', 'lock:a');
+    };
+    const standStillAfterRecord = (): void => {
+      one.slow([0, 1, 2], {delayMs: 5});
+      setTimeout(skipTwoTtls, 8);
+    };
+
+    expect(await ended(call(one, standStillAfterRecord))).to.deep.equal([true]);
+  });
+
   it('is reported as a loss if the news of a forced release comes just after the work', async () => {
     const loseUnawares = async (): Promise<void> => {
       // By then, the holder listens for notifications.
