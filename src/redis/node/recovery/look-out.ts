@@ -1,7 +1,7 @@
 // Meets the masters of a client while no lock is wanted. Redis does not say when it was promoted, so
 // a pause counts from the first meeting, and a quiet service would otherwise wait for a failover that
-// is long past. A locker that has met its master also knows the next one for a successor, even if
-// that successor starts empty.
+// is long past. A locker that has met its master also recognises the next master as a successor, even
+// if that successor starts empty.
 //
 // A client of one connection says when it has connected. The other clients do not, and a Cluster can
 // change its masters without closing a connection, so those clients are asked every few seconds.
