@@ -21,6 +21,7 @@ const {Locker} = await load<typeof Holdfast>('holdfast');
 const redis = new Redis(url);
 const locker = new Locker(redis);
 const releaseSha1 = String(await redis.script('LOAD', COMPARE_AND_DELETE));
+const WARM_UP_TURNS = 8;
 const HOURLY = {windowMs: 3_600_000, maxHoldMs: 60_000};
 
 const TOKEN = {accessToken: randomUUID(), expiresIn: 3600};
@@ -123,5 +124,7 @@ const CALLS: Readonly<Record<string, () => Rivals | Promise<Rivals>>> = {
 
 const rivals = await CALLS[call]?.();
 if (rivals === undefined) throw new RangeError(`Expected a call, got ${call}`);
+// Node.js optimizes a call only after some thousand runs.
+await alternate(rivals, WARM_UP_TURNS, Number(forMs));
 const us = await alternate(rivals, Number(turns), Number(forMs));
 process.stdout.write(JSON.stringify(us), () => process.exit());
