@@ -101,19 +101,26 @@ describe('a locker', () => {
   });
 
   it('rejects on replicas, and does not take the lock for held', async () => {
+    // A promotion is a failover, whose pause would hold up the other tests.
+    await using own = await Nodes.start(3);
+    await using demoted = new TestLocker(own.connect(), {
+      nodeTimeoutMs: 8000,
+      ttlMs: 60_000,
+      recoveryPauseMs: 0,
+    });
     const name = newName();
-    await onAll((redis) => redis.replicaof('127.0.0.1', 1));
+    await Promise.all(own.direct.map((redis) => redis.replicaof('127.0.0.1', 1)));
 
     const errors = [
-      await rejectionOf(locker.tryAcquire(name)),
-      await rejectionOf(locker.acquire(name, {timeoutMs: 200})),
+      await rejectionOf(demoted.tryAcquire(name)),
+      await rejectionOf(demoted.acquire(name, {timeoutMs: 200})),
     ];
-    await onAll((redis) => redis.replicaof('NO', 'ONE'));
+    await Promise.all(own.direct.map((redis) => redis.replicaof('NO', 'ONE')));
 
     for (const error of errors) {
       expect(new Set(codesOf(error))).to.deep.equal(new Set(['READONLY']));
     }
-    expect(await (await locker.acquire(name)).release()).to.equal(true);
+    expect(await (await demoted.acquire(name)).release()).to.equal(true);
   });
 
   it('still extends and releases its locks when the servers are out of memory', async () => {
