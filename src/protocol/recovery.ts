@@ -18,8 +18,6 @@
 // address is `tostring(redis)`, the place of a table in the server's memory. That place differs
 // from process to process, so a script that finds its own address can skip INFO.
 
-import {isError} from '../common/is-error.js';
-
 export const ANY_MASTER = 'any';
 export const SETTLED_MASTER = 'settled';
 
@@ -40,9 +38,8 @@ export const hasEvictedKeys = (memoryState: string): boolean => /=[1-9]/.test(me
 export type Unexpected = Pick<Introduction, 'id' | 'memoryState'>;
 
 /** Returns the master that has refused a script as unexpected; undefined for any other error. */
-export function unexpectedMasterIn(error: unknown): Unexpected | undefined {
-  const text = isError(error) ? error.message : '';
-  const [, id, memoryState = ''] = /\bUNEXPECTED master (\w+)([\w=:]*\.)/.exec(text) ?? [];
+export function unexpectedMasterIn(errorText: string): Unexpected | undefined {
+  const [, id, memoryState = ''] = /\bUNEXPECTED master (\w+)([\w=:]*\.)/.exec(errorText) ?? [];
   return id === undefined ? undefined : {id, memoryState};
 }
 

@@ -7,6 +7,7 @@ import {compilePages} from '../../support/pages/compiled-pages.js';
 import {rejectionOf} from '../../support/rejection.js';
 import type {RedisServer} from '../../support/servers/redis-server.js';
 import {startRedis} from '../../support/servers/start-redis.js';
+import {until} from '../../support/until.js';
 import {loadPackage, PACKAGES} from './support/load-package.js';
 
 interface Glide {
@@ -31,7 +32,7 @@ describe('the locker for Valkey GLIDE that the reference shows', () => {
     const {GlideClient, Logger} = loadPackage('@valkey/valkey-glide') as Glide;
     Logger.init('off');
     server = await startRedis();
-    admin = new Redis(server.url);
+    admin = new Redis(server.url).on('error', () => {});
     const addresses = [{host: server.host, port: server.port}];
     glide = await GlideClient.createClient({addresses, requestTimeout: 5000});
     locker = lockerFor(glide);
@@ -54,6 +55,15 @@ describe('the locker for Valkey GLIDE that the reference shows', () => {
 
     expect(await admin.get('lock:a')).to.equal(lock.token);
     expect(await other.tryAcquire('a')).to.equal(undefined);
+  });
+
+  it('puts its lock back after a restart', async () => {
+    await using lock = await locker.acquire('a');
+
+    await server.restart();
+
+    await until(async () => (await admin.get('lock:a')) === lock.token);
+    expect(lock.isHeld).to.equal(true);
   });
 
   for (const missing of ['-evalsha', '-set', 'resetkeys']) {
