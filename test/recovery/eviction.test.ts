@@ -232,7 +232,9 @@ describe('a `volatile-lru` server', () => {
       using warnings = new Warnings('HOLDFAST_CLIENT');
       let skippedMs = 0;
       const clocks = {monotonic: () => performance.now() + skippedMs, wall: () => Date.now()};
-      const locker = await runningLocker({clocks});
+      const {Locker: FreshLocker} = freshCopy();
+      await using locker = new FreshLocker(redis, {...LONG, clocks});
+      await locker.using('warm-up', () => {});
       skippedMs = 60_000;
 
       await locker.using('a', () => {});
