@@ -1,6 +1,6 @@
 // Web frameworks send the message of an error to the visitor. So hosts, process IDs, labels and
 // addresses stand in the fields of an error, and the message omits these details. This file adds the
-// details to the message again, for those who operate the application.
+// details to the message again, for operators.
 
 import {findCause} from './find-cause.js';
 import {messageOf} from './message-of.js';

@@ -194,11 +194,11 @@ export class JobCall {
     const hold = holdOf(lock);
     // The claim is a part of the section, so that a locker which closes lets this tick have its run.
     const section = this.#parts.sections.begin(lock);
-    let lossCountsUntil: number;
+    let canLossConcernWork: () => boolean;
     try {
       if (!(await this.#claimTick(lock))) return false;
       await this.#work(lock, section, work, onLost);
-      lossCountsUntil = await this.#finish(hold);
+      canLossConcernWork = await this.#finish(hold);
     } catch (error) {
       hold.stopWork(LOSS.sectionFailed);
       throw error;
@@ -207,7 +207,7 @@ export class JobCall {
       await this.#release(lock);
       section.end();
     }
-    if (this.#parts.quorum.clock.now() < lossCountsUntil) hold.throwIfLost();
+    if (canLossConcernWork()) hold.throwIfLost();
     return true;
   }
 
@@ -232,18 +232,20 @@ export class JobCall {
   }
 
   /**
-   * Records the success of the work. Resolves to the time until which news of a lost lock can still
-   * concern the work. Later, the lock has only expired because another job has blocked the process.
+   * Records the success of the work. Resolves to a function that tells, after the release, whether
+   * a loss of the lock can have happened during the work.
    *
    * @throws {LockLostError} if the lock was lost during the work.
    */
-  async #finish(hold: Hold): Promise<number> {
+  async #finish(hold: Hold): Promise<() => boolean> {
     const {isUsable: wasUsable, deadline} = hold;
     hold.throwIfLost();
     if (!hold.isDismissed) await this.#recordSuccess();
-    if (!wasUsable) return Infinity;
+    if (!wasUsable) return () => true;
     // The locker has told the work to stop only after its end.
-    return hold.isDismissed ? -Infinity : deadline;
+    if (hold.isDismissed) return () => false;
+    // After this deadline, the lock has only expired because another job has blocked the process.
+    return () => this.#parts.quorum.clock.now() < deadline;
   }
 
   /** Resolves to whether the tick belongs to this call. */
