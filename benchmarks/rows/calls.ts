@@ -38,10 +38,10 @@ export const otherCalls: Row = {
   title: 'The other calls, beside bare commands',
   ownTable: ['holdfast', BY_HAND.name, RATIO],
   method: `One call runs at a time, with ioredis and Redis on the same machine. holdfast and the bare
-    commands take turns in one process, and each call is measured in 3 processes, after a warm-up of 4 s.
-    By hand, a run of
-    \`once\` is \`GET\`, \`SET NX\`, \`GET\`, \`SET\` and a script that releases, and a kept result is
-    \`GET\` and \`JSON.parse\`. A job skips with one \`SET NX\`, and runs with a second one under a lock.
+    commands take turns in one process, and each call is measured in 3 processes, after a warm-up
+    of 4 s. By hand, a run of \`once\` is \`GET\`, \`SET NX\`, \`GET\`, \`SET\` and a script that
+    releases, and a kept result is \`GET\` and \`JSON.parse\`. A job skips with one \`SET NX\`, and runs
+    with a second one under a lock.
     A leader deletes its key and publishes a message, on which its successor sends \`SET NX\`. The
     utility is compared with \`EVALSHA\` of its own script. A whole process starts, connects, takes one
     lock and ends.`,

@@ -21,7 +21,7 @@ const {Locker} = await load<typeof Holdfast>('holdfast');
 const redis = new Redis(url);
 const locker = new Locker(redis);
 const releaseSha1 = String(await redis.script('LOAD', COMPARE_AND_DELETE));
-const WARM_UP_TURNS = 8;
+const WARM_UP_TURNS = 9;
 const HOURLY = {windowMs: 3_600_000, maxHoldMs: 60_000};
 
 const TOKEN = {accessToken: randomUUID(), expiresIn: 3600};
