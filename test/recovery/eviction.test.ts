@@ -9,7 +9,7 @@ import type {RedisServer} from '../support/servers/redis-server.js';
 import {startRedis} from '../support/servers/start-redis.js';
 import {until} from '../support/until.js';
 import {Warnings} from '../support/warning.js';
-import {drain, fill, limitMemory} from './support/memory.js';
+import {drain, dropBallast, fill, limitMemory} from './support/memory.js';
 
 /** No heartbeat comes during a test, and no lock expires. */
 const LONG = {ttlMs: 120_000} as const;
@@ -171,6 +171,33 @@ describe('a `volatile-lru` server', () => {
 
       expect(await outcomeFor(rival)).to.equal('granted');
     });
+  });
+
+  describe('that a burst fills within a second after it was almost empty', () => {
+    const ATTEMPTS = {
+      'a lock': (locker: Locker) => locker.tryAcquire('a'),
+      'a shared lock': (locker: Locker) => locker.tryAcquire('a', {mode: 'shared'}),
+      'two locks': (locker: Locker) => locker.tryAcquire(['a', 'b']),
+    };
+
+    beforeEach(() => dropBallast(server));
+
+    for (const [kind, attempt] of Object.entries(ATTEMPTS)) {
+      it(`pauses for a caller that keeps asking for ${kind}`, async () => {
+        await newLocker().acquire('a');
+        const rival = await runningLocker();
+        expect(await attempt(rival)).to.equal(undefined);
+        await fill(server);
+        await drain(server);
+
+        const paused = new Promise((resolve) => {
+          rival.on('recovery:paused', ({reason}) => resolve(reason));
+        });
+        const granted = attempt(rival).then(() => 'granted', String);
+
+        expect(await Promise.race([paused, granted])).to.equal('eviction');
+      });
+    }
   });
 
   describe('that is a cache at its limit', () => {

@@ -6,13 +6,19 @@ import type {RedisServer} from '../../support/servers/redis-server.js';
 import {until} from '../../support/until.js';
 
 const MEGABYTE = 2 ** 20;
+const BALLAST = `${TAG}ballast`;
 const BACKLOG = `${TAG}backlog`;
 
 /** Gives a server a limit of 12 MB, of which more than half is in use. */
 export async function limitMemory(server: RedisServer): Promise<void> {
-  await call(server, 'SETRANGE', `${TAG}ballast`, `${5.5 * MEGABYTE}`, 'x');
+  await call(server, 'SETRANGE', BALLAST, `${5.5 * MEGABYTE}`, 'x');
   await call(server, 'CONFIG', 'SET', 'maxmemory-policy', 'volatile-lru');
   await call(server, 'CONFIG', 'SET', 'maxmemory', `${12 * MEGABYTE}`);
+}
+
+/** Leaves a server with that limit almost empty. */
+export async function dropBallast(server: RedisServer): Promise<void> {
+  await call(server, 'DEL', BALLAST);
 }
 
 /** Fills a server with one write. The server then evicts all keys that have a TTL, and stays full. */

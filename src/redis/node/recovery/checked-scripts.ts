@@ -1,7 +1,7 @@
 import type {Script} from '../../script.js';
 import * as scripts from '../../scripts.generated.js';
 
-export type ScriptUse = 'grants' | 'goes on' | 'passes on';
+type ScriptUse = 'grants' | 'goes on' | 'passes on';
 
 /**
  * The scripts that name their masters. A script that `grants` waits for the end of a pause. A script

@@ -5,6 +5,7 @@ import type {Clock} from '../../../common/clock.js';
 import {MAX_RECOVERY_PAUSE_MS} from '../../../common/recovery-pause.js';
 import {type Introduction, type NoIntroduction} from '../../../protocol/recovery.js';
 import type {AdaptedClient} from '../../clients/client.js';
+import {BusyLocks} from './busy-locks.js';
 
 /** A master that is replaced within this time after its first meeting was brief. */
 const BRIEF_MS = 1000;
@@ -41,6 +42,7 @@ export const takeoverCount = (): number => takeovers;
 const knownByClient = new WeakMap<AdaptedClient, KnownMasters>();
 
 export class KnownMasters {
+  readonly busyLocks: BusyLocks = new BusyLocks();
   readonly #clock: Clock;
   readonly #byId = new Map<string, KnownMaster & {heardAt: number}>();
   #version = 0;

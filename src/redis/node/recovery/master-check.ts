@@ -31,7 +31,7 @@ import {
 import {pauseError} from '../../errors/explain.js';
 import type {Node} from '../node.js';
 import type {ScriptCall} from '../script-call.js';
-import {CHECKED_SCRIPTS, type ScriptUse} from './checked-scripts.js';
+import {CHECKED_SCRIPTS} from './checked-scripts.js';
 import type {KnownMaster} from './known-masters.js';
 import {knownMastersAt, meet, type Occasion} from './meeting.js';
 
@@ -117,7 +117,7 @@ export class MasterCheck {
 
     let expected = '';
     for (const master of masters) {
-      if (this.#pauseLeftMs(master, call, now) <= 0) expected += this.#nameOf(master, use, now);
+      if (this.#pauseLeftMs(master, call, now) <= 0) expected += this.#nameOf(master, call, now);
     }
     for (const id of this.#guests) if (known.get(id) === undefined) expected += id + ANY_MEMORY;
     return expected;
@@ -196,16 +196,20 @@ export class MasterCheck {
   }
 
   /** Returns how a script names a master, and so how much that script has to check. */
-  #nameOf(master: KnownMaster, use: ScriptUse, now: number): string {
+  #nameOf(master: KnownMaster, call: ScriptCall, now: number): string {
     const {id, memoryState, luaAddress, fullName} = master;
+    const use = CHECKED_SCRIPTS.get(call.script);
     const isFresh = now - master.heardAt < ADDRESS_MS;
     // A master that keeps evicting would refuse each call, also those that no pause concerns.
     const ignoresEvictions =
       use === 'goes on' ? hasJustEvicted(master, now) : this.#options.maxPauseMs === 0;
     if (!isFresh) return id + (ignoresEvictions ? ANY_MEMORY : memoryState);
-    // A renewal that finds its lock evicted must know why, however empty the server was a second ago.
-    const mustLook = use === 'goes on' ? canEvictLocks(memoryState) : isTight(memoryState);
-    return mustLook && !ignoresEvictions ? id + memoryState + endOfAddress(luaAddress) : fullName;
+    if (ignoresEvictions || !canEvictLocks(memoryState)) return fullName;
+    // A call about a held lock must notice its eviction, however empty the server was a second ago.
+    const isHeld =
+      use === 'goes on' ||
+      (use === 'grants' && this.#node.knownMasters.busyLocks.areNamedIn(call.args, now));
+    return isHeld || isTight(memoryState) ? id + memoryState + endOfAddress(luaAddress) : fullName;
   }
 
   /** Whether another meeting could only prolong a pause by less than a second. */
