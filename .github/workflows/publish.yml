@@ -21,14 +21,14 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: '24'
+          node-version: '26'
       - name: Check that the tag names the version of the package
         run: test "$GITHUB_REF_NAME" = "v$(node --print 'require("./package.json").version')"
       - run: npm ci
       # npm accepts provenance only from the repository that the package names.
       - run: npm pkg set repository.type=git repository.url="git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       # `npm ci` has built the package. npm would warn its users about the script `prepare`.
-      - run: npm pkg delete scripts devDependencies overrides allowScripts imports mocha c8 knip
+      - run: npm pkg delete scripts devDependencies allowScripts imports mocha c8 knip
       - run: npm pack
       - uses: actions/upload-artifact@v6
         with:
@@ -44,10 +44,9 @@ jobs:
       # npm trusts this workflow by its identity, so no token is stored.
       id-token: write
     steps:
-      # That needs npm 11.5.1, which comes with Node.js 24.
       - uses: actions/setup-node@v6
         with:
-          node-version: '24'
+          node-version: '26'
       - uses: actions/download-artifact@v7
         with:
           name: package

@@ -128,7 +128,7 @@ await bundle({
 });
 await bundle({
   input: inputs('.d.ts'),
-  plugins: [dts({dtsInput: true, tsconfig: false})],
+  plugins: [dts({dtsOnly: true, generator: 'oxc', tsconfig: false})],
   output: {
     format: 'esm',
     // The types use `Symbol.asyncDispose`, which a project without @types/node would not know.

@@ -87,8 +87,7 @@ export class JobCall {
     this.#startedAt = parts.quorum.clock.now();
     const heldUp = this.#overtake(earlierCalls);
 
-    let onLost!: (error: unknown) => void;
-    const lost = new Promise<never>((_, reject) => (onLost = reject));
+    const {promise: lost, reject: onLost} = Promise.withResolvers<never>();
     const running = this.#run(work, heldUp, onLost);
     this.result = Promise.race([lost, running]);
     this.#ended = running.then(ignore).catch(ignore);

@@ -123,9 +123,9 @@ describe('any text', () => {
     );
   });
 
-  it('is printed without the characters that a terminal obeys', () => {
+  it('is printed without the characters that a terminal obeys', async () => {
     const controls = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/u;
-    fc.assert(
+    await fc.assert(
       fc.property(anyText, (text) => {
         const nodes = [{node: 0, token: text, remainingMs: 1, waiters: 0}];
         const info = {resource: text, isHeld: true, remainingMs: 1, waiters: 0, value: text, nodes};

@@ -49,8 +49,8 @@ function printedOf(REDIS_URL: string): string {
 }
 
 describe('the password of a mistyped URL', () => {
-  it('is in no error, warning or address', () => {
-    fc.assert(
+  it('is in no error, warning or address', async () => {
+    await fc.assert(
       fc.property(mistypedUrls, passwordsWith('a1-_.!@/ '), (url, password) => {
         expect(printedOf(url.replaceAll('*', encodeURIComponent(password)))).to.not.contain(MARK);
       }),
@@ -125,14 +125,17 @@ describe('a message', () => {
     });
   }
 
-  it('is freed of passwords in a time that grows no faster than its length', () => {
+  it('is freed of passwords in a time that grows no faster than its length', async () => {
     const parts = 'redis unix :// : / @ = , ? - a 1 :1 pass= password= default: host:6379'.split(
       ' ',
     );
     const pieces = fc.array(fc.constantFrom(...parts), {maxLength: 3}).map((each) => each.join(''));
     const words = [
       ...parts.map((part) => ['redis://', part, ''] as const),
-      ...fc.sample(fc.tuple(pieces, pieces, pieces), {seed: SEED, numRuns: sweepOfRuns(100)}),
+      ...(await fc.sample(fc.tuple(pieces, pieces, pieces), {
+        seed: SEED,
+        numRuns: sweepOfRuns(100),
+      })),
     ];
 
     for (const [first, repeated, last] of words) {

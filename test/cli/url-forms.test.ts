@@ -195,7 +195,7 @@ describe('the command line, ioredis and redis', () => {
   );
   const RUNS = {seed: 1, numRuns: sweepOfRuns(500)};
 
-  it('agree on a user and a password of any characters, if these are encoded', () => {
+  it('agree on a user and a password of any characters, if these are encoded', async () => {
     const property = fc.property(text, text, fc.nat(15), (username, password, db) => {
       const url = `rediss://${encodeURIComponent(username)}:${encodeURIComponent(password)}@host/${db}`;
       const reading = {...USUAL, host: 'host', isTls: true, username, password, db};
@@ -204,10 +204,10 @@ describe('the command line, ioredis and redis', () => {
         expect(read(url), read.name).to.deep.equal(reading);
       }
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it('agree on parameters of any characters, as far as they read parameters', () => {
+  it('agree on parameters of any characters, as far as they read parameters', async () => {
     const property = fc.property(text, text, text, (password, keyPrefix, connectionName) => {
       const query = new URLSearchParams({password, keyPrefix, connectionName}).toString();
       // The name of a connection is ignored, unless it seems to hide an important parameter.
@@ -218,10 +218,10 @@ describe('the command line, ioredis and redis', () => {
         expect(reading, read.name).to.deep.equal({...USUAL, host: 'host', password, keyPrefix});
       }
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it('may get punctuation that is not encoded: holdfast then finds the right server, or refuses', () => {
+  it('may get punctuation that is not encoded: holdfast then finds the right server, or refuses', async () => {
     let accepted = 0;
     const raw = fc.string({unit: fc.constantFrom(...'@:/?#&=+,; a1'.split(''))});
     const property = fc.property(raw, raw, (password, name) => {
@@ -233,7 +233,7 @@ describe('the command line, ioredis and redis', () => {
     });
 
     const numRuns = sweepOfRuns(5000);
-    fc.assert(property, {...RUNS, numRuns});
+    await fc.assert(property, {...RUNS, numRuns});
     expect(accepted).to.be.above(0.4 * numRuns);
   });
 });

@@ -15,7 +15,6 @@ const IMITATION = `
   const {kill} = ChildProcess.prototype;
   ChildProcess.prototype.kill = function (signal) {
     if (signal === 'SIGCONT') throw new TypeError('Unknown signal');
-    if (signal === 0) throw new Error('Signal 0 kills the child on Node.js 22.14');
     return kill.call(this, 'SIGKILL');
   };
   process.on('SIGINT', () => setImmediate(() => console.log('interrupted')));`;

@@ -1,5 +1,6 @@
 import {expect} from 'chai';
 import {Locker, type Lock, type LockEvents} from 'holdfast';
+import {AsyncLocalStorage} from 'node:async_hooks';
 import {execFile} from 'node:child_process';
 import {subscribe, unsubscribe} from 'node:diagnostics_channel';
 import {fileURLToPath} from 'node:url';
@@ -11,7 +12,6 @@ import {clocksAhead} from '../support/time-jump.js';
 import {until} from '../support/until.js';
 import {nextWarning} from '../support/warning.js';
 import {MemoryNodes} from '../support/memory-nodes.js';
-import {DisposableStorage} from '../support/disposable-storage.js';
 import {newName} from '../support/names.js';
 import {keyOf} from '../support/nodes.js';
 import {oneNode, type Topology} from '../support/topologies.js';
@@ -118,7 +118,7 @@ describe('the events of a locker', () => {
     // A notification arrives in no caller's flow, so this locker must be able to subscribe.
     await locker.close();
     locker = new Locker(topology.connect());
-    using request = new DisposableStorage<number>();
+    const request = new AsyncLocalStorage<number>();
     const prefix = newName();
     const flows: Record<string, (readonly [own: number | undefined, call: number])[]> = {};
     const told = (name: string, call: number): void => {

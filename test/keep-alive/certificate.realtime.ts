@@ -16,14 +16,12 @@ describe('a worker thread that does not trust the certificate of Redis', () => {
     await using certificate = await newCertificate();
     const port = await freePort();
     await using server = await startRedis({args: certificate.serverArgs(port)});
-    // Like `tls.setDefaultCACertificates` of newer versions, this affects only the main thread.
-    const {createSecureContext} = tls;
-    const ca = readFileSync(certificate.file);
-    tls.createSecureContext = (options) => createSecureContext({...options, ca});
+    const trusted = tls.getCACertificates();
+    tls.setDefaultCACertificates([readFileSync(certificate.file)]);
     const client = new Redis({host: server.host, port, tls: {servername: 'localhost'}});
     using _ = closing(() => {
       client.disconnect();
-      tls.createSecureContext = createSecureContext;
+      tls.setDefaultCACertificates(trusted);
     });
     using warnings = new Warnings('HOLDFAST_KEEP_ALIVE');
     await using locker = new Locker(client);

@@ -1,9 +1,9 @@
 import {expect} from 'chai';
 import {Locker, type OnceOptions} from 'holdfast';
 import {MemoryRedis, VirtualClock} from 'holdfast/testing';
+import {AsyncLocalStorage} from 'node:async_hooks';
 
 import {MemoryNodes, type Process} from '../support/memory-nodes.js';
-import {DisposableStorage} from '../support/disposable-storage.js';
 import {rejectionOf} from '../support/rejection.js';
 import {skipInSample} from '../support/sweeps.js';
 
@@ -130,7 +130,7 @@ describe('the callers of `once` in one process', () => {
   });
 
   it('do not fail because the caller whose work runs has left: the next runs its own work', async () => {
-    using request = new DisposableStorage<string>();
+    const request = new AsyncLocalStorage<string>();
     const leaving = new AbortController();
     const {signal} = leaving;
     const cancellable = (): Promise<string | undefined> =>

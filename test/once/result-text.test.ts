@@ -11,14 +11,14 @@ const copyOf = (value: unknown): unknown => parseResult(serializeResult(value));
 const at = new Date(17);
 
 describe('the text of a result of `once`', () => {
-  it('is plain JSON for plain data', () => {
-    fc.assert(
+  it('is plain JSON for plain data', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (data) => serializeResult(data) === JSON.stringify(data)),
       {seed: 1},
     );
   });
 
-  it('keeps dates, maps, sets, bytes and big integers, however they are nested', () => {
+  it('keeps dates, maps, sets, bytes and big integers, however they are nested', async () => {
     const leaves = [
       fc.integer(),
       fc.string(),
@@ -28,7 +28,7 @@ describe('the text of a result of `once`', () => {
     const settings = {withDate: true, withMap: true, withSet: true, withBigInt: true};
     const values = fc.anything({...settings, withTypedArray: true, values: leaves});
 
-    fc.assert(
+    await fc.assert(
       fc.property(values, (value) => void expect(copyOf(value)).to.deep.equal(value)),
       {seed: 1},
     );

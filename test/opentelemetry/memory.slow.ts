@@ -5,7 +5,7 @@ import {
   MeterProvider,
   PeriodicExportingMetricReader,
 } from '@opentelemetry/sdk-metrics';
-import {BasicTracerProvider} from '@opentelemetry/sdk-trace-base';
+import {TracerProvider} from '@opentelemetry/sdk-trace';
 import {expect} from 'chai';
 import {Locker} from 'holdfast';
 import {HoldfastInstrumentation} from 'holdfast/opentelemetry';
@@ -25,7 +25,7 @@ describe('the instrumentation for OpenTelemetry', () => {
       metricAttributes: ({resources}) => ({kind: resources[0]?.split(':')[0]}),
     });
     unregister = registerInstrumentations({
-      tracerProvider: new BasicTracerProvider(),
+      tracerProvider: new TracerProvider(),
       meterProvider,
       instrumentations: [instrumentation],
     });

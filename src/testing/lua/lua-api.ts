@@ -1,5 +1,6 @@
 // Loads the WebAssembly build of Lua from the package `wasmoon-lua5.1`. The package's own loader is
-// asynchronous, so this file supplies the few functions that the Emscripten build imports.
+// asynchronous, so this file supplies the few functions that the Emscripten build imports. Even a
+// patch release can rename the functions of that build, so package.json allows only one version.
 
 import {readFileSync} from 'node:fs';
 import {createRequire} from 'node:module';
@@ -15,8 +16,8 @@ export interface LuaApi {
   addFunction(called: (state: number) => number): number;
   functionAt(index: number): NativeFunction;
   readonly memory: {readonly buffer: ArrayBuffer; grow(pages: number): number};
-  stackSave(): number;
-  stackRestore(stack: number): void;
+  emscripten_stack_get_current(): number;
+  _emscripten_stack_restore(stack: number): void;
   setThrew(threw: number, value: number): void;
   malloc(size: number): number;
   free(address: number): void;
@@ -83,16 +84,13 @@ const LONG_JUMP = Symbol('longjmp');
 export function loadLua(): LuaApi {
   const module = new WebAssembly.Module(readFileSync(pathOfLua()));
   const imports: Record<string, Record<string, unknown>> = {};
-  // Every import fails by default. Apart from the four below, they serve files and environment
+  // Every import fails by default. Apart from the three below, they serve files and environment
   // variables, which scripts cannot use.
   for (const each of WebAssembly.Module.imports(module)) {
     (imports[each.module] ??= {})[each.name] = () => -1;
   }
   const called: NativeFunction[] = [];
   Object.assign((imports['env'] ??= {}), {
-    emscripten_memcpy_js(to: number, from: number, length: number) {
-      new Uint8Array(api.memory.buffer).copyWithin(to, from, from + length);
-    },
     emscripten_resize_heap(size: number) {
       // The size is unsigned, but arrives as a signed integer.
       const missing = (size >>> 0) - api.memory.buffer.byteLength;
@@ -108,11 +106,11 @@ export function loadLua(): LuaApi {
     },
     // Calls a C function for `lua_pcall`, and reports to the C code if it has ended in a `longjmp`.
     invoke_vii(index: number, a: number, b: number) {
-      const stack = api.stackSave();
+      const stack = api.emscripten_stack_get_current();
       try {
         (called[index] ??= api.functionAt(index))(a, b);
       } catch (error) {
-        api.stackRestore(stack);
+        api._emscripten_stack_restore(stack);
         if (error !== LONG_JUMP) throw error;
         api.setThrew(1, 0);
       }

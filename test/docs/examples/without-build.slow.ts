@@ -6,8 +6,6 @@ import {Postgres} from '../../support/servers/postgres.js';
 import {startRedis} from '../../support/servers/start-redis.js';
 import {Example} from './support/example.js';
 
-const NODE_24 = `node-linux-${process.arch}@24`;
-
 /** The main file of each example. NestJS has decorators, and Next.js always builds a site. */
 const MAIN_FILES = {
   bullmq: 'main.ts',
@@ -18,7 +16,7 @@ const MAIN_FILES = {
   service: 'src/main.ts',
 };
 
-describe('Node.js 24, without a build,', function () {
+describe('Node.js, without a build,', function () {
   this.timeout(300_000);
 
   for (const [name, main] of Object.entries(MAIN_FILES)) {
@@ -29,7 +27,7 @@ describe('Node.js 24, without a build,', function () {
       const port = await freePort();
       const env = {PORT: `${port}`, REDIS_URL: server.url, DATABASE_URL: database?.url};
 
-      const npm = example.start(env, ['exec', '--yes', `--package=${NODE_24}`, '--', 'node', main]);
+      const npm = example.start(env, ['exec', '-c', `node ${main}`]);
       await npm.printed(/listen\w+ on port/);
       const {status} = await fetch(`http://127.0.0.1:${port}/unknown`, {method: 'POST'});
 

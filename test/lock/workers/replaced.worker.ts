@@ -37,4 +37,4 @@ const loss = reason instanceof LockLostError ? reason : (reason as Error).cause;
 process.send?.(loss instanceof LockLostError && loss.isStolen);
 await terms.return(undefined);
 for (const client of clients) client.disconnect();
-process.disconnect();
+process.disconnect?.();

@@ -111,7 +111,10 @@ export async function expectLocksToBeKept(scene: RealScene): Promise<void> {
   const waiting = openAll(rival, names, 'rival');
   // An empty server shows a newcomer no sign of a predecessor, until an older locker has met it.
   await until(() => pauses.count > 0, 30_000);
-  await Promise.all([scene.expectPause(rival), scene.expectPause(await scene.newLocker())]);
+  await Promise.all([
+    scene.expectPause(rival),
+    scene.newLocker().then((newcomer) => scene.expectPause(newcomer)),
+  ]);
   // The rivals ask again together, and the wait queue shows that Redis has answered.
   await until(async () => (await rival.inspect(`${TAG}missing lock`)).waiters === 1);
 

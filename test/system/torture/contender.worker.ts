@@ -166,4 +166,4 @@ await subject.close();
 clearInterval(pauseTimer);
 ledger.disconnect();
 recorder.note({type: 'closed'});
-process.disconnect();
+process.disconnect?.();

@@ -11,8 +11,7 @@ export async function doNotificationsArrive(
   lockKey: string,
 ): Promise<boolean> {
   const processId = `check-${crypto.randomUUID()}`;
-  let onArrival: (hasArrived: true) => void;
-  const arrived = new Promise<true>((resolve) => (onArrival = resolve));
+  const {promise: arrived, resolve: onArrival} = Promise.withResolvers<true>();
   const subscription = client.subscribe?.(channelOf(processId), (message) => {
     if (message !== undefined) onArrival(true);
   });

@@ -7,7 +7,7 @@ import type {Result} from './check-library.js';
 import type {Place} from '../../../support/clients/place.js';
 
 /** Resolves to the path of the program. */
-export const installBun = async (): Promise<string> => `${await installTool('bun@1.4.5')}/.bin/bun`;
+export const installBun = async (): Promise<string> => `${await installTool('bun@1.5.0')}/.bin/bun`;
 
 /** Runs the checks with Bun's own client, in Bun, which is installed first. */
 export async function checkBun(place: Place): Promise<readonly Result[]> {
