@@ -120,7 +120,7 @@ export function loadLua(): LuaApi {
   const {__indirect_function_table: table, __wasm_call_ctors: initialize} = exports;
   const api: LuaApi = {
     ...exports,
-    functionAt: (index) => notInlined(table.get(index)),
+    functionAt: (index) => table.get(index),
     addFunction(added) {
       const adapter = new WebAssembly.Instance(new WebAssembly.Module(ADAPTER), {e: {f: added}});
       const index = table.grow(1);
@@ -128,9 +128,6 @@ export function loadLua(): LuaApi {
       return index;
     },
   };
-  for (const [name, value] of Object.entries<unknown>({...exports})) {
-    if (isFunction(value)) Object.assign(api, {[name]: notInlined(value)});
-  }
   initialize();
   return api;
 }
@@ -144,25 +141,6 @@ const ADAPTER = Buffer.from(
   '0061736d0100000001060160017f017f02070101650166000007050101660000',
   'hex',
 );
-
-const isFunction = (value: unknown): value is NativeFunction => typeof value === 'function';
-
-const functions: NativeFunction[] = [];
-
-const call = (index: number, a?: number, b?: number, c?: number, d?: number): number =>
-  functions[index]?.(a, b, c, d) ?? 0;
-
-/**
- * Wraps a WebAssembly function so that V8 does not inline calls to it. All wrappers go through the
- * one call site in `call`, which has too many targets to be inlined.
- *
- * With inlining, Node.js 20 crashes: its optimized code reads `text.length` before it has checked
- * that `text` is a string.
- */
-function notInlined(called: NativeFunction): NativeFunction {
-  const index = functions.push(called) - 1;
-  return (a, b, c, d) => call(index, a, b, c, d);
-}
 
 function pathOfLua(): string {
   try {
