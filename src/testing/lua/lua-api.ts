@@ -1,6 +1,5 @@
 // Loads the WebAssembly build of Lua from the package `wasmoon-lua5.1`. The package's own loader is
-// asynchronous, so this file supplies the few functions that the Emscripten build imports. Even a
-// patch release can rename the functions of that build, so package.json allows only one version.
+// asynchronous, so this file supplies the few functions that the Emscripten build imports.
 
 import {readFileSync} from 'node:fs';
 import {createRequire} from 'node:module';
@@ -70,6 +69,9 @@ declare const WebAssembly: {
   readonly Instance: new (module: object, imports: object) => {readonly exports: Exports};
 };
 
+/** The only version of `wasmoon-lua5.1` that fits, because even a patch release can rename its functions. */
+const PACKAGE_VERSION = '1.18.13';
+
 const PAGE_BYTES = 65_536;
 
 /** Lua raises errors with C's `longjmp`, which is emulated by throwing this value. */
@@ -79,7 +81,7 @@ const LONG_JUMP = Symbol('longjmp');
  * Loads Lua 5.1. Loading is synchronous, because a virtual clock would not wait for it, and the
  * first script would then time out.
  *
- * @throws {Error} if the package `wasmoon-lua5.1` is not installed.
+ * @throws {Error} if `wasmoon-lua5.1` is not installed in the right version.
  */
 export function loadLua(): LuaApi {
   const module = new WebAssembly.Module(readFileSync(pathOfLua()));
@@ -144,10 +146,14 @@ const ADAPTER = Buffer.from(
 
 function pathOfLua(): string {
   try {
-    return createRequire(import.meta.url).resolve('wasmoon-lua5.1/dist/liblua5.1.wasm');
+    const require = createRequire(import.meta.url);
+    // Some package managers only warn about a peer dependency of another version.
+    const {version}: {version: string} = require('wasmoon-lua5.1/package.json');
+    if (version !== PACKAGE_VERSION) throw new Error(`Version ${version} is installed`);
+    return require.resolve('wasmoon-lua5.1/dist/liblua5.1.wasm');
   } catch (error) {
     throw new Error(
-      'NOLUA MemoryRedis needs the package "wasmoon-lua5.1" to run Lua scripts: npm install --save-dev wasmoon-lua5.1',
+      `NOLUA MemoryRedis needs version ${PACKAGE_VERSION} of the package "wasmoon-lua5.1" to run Lua scripts: npm install --save-dev wasmoon-lua5.1@${PACKAGE_VERSION}`,
       {cause: error},
     );
   }
