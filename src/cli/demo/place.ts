@@ -20,7 +20,7 @@ export const ORDER_VARIABLE = 'HOLDFAST_DEMO_ORDER';
 
 const NO_REDIS = `There is no Redis for the demo. Either
   install redis-server, or set REDIS_URL to the address of a server, or
-  run it in memory: npm install --save-dev wasmoon-lua5.1`;
+  run it in memory: npm install --save-dev wasmoon-lua5.1@1.18.13`;
 
 /** Where the shop servers of the demo run: in processes of their own, or in this one. */
 export interface Place {
