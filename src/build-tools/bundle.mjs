@@ -63,6 +63,8 @@ const builtinModules = {
 /**
  * Embeds the code of the worker thread as a string, so that the thread needs no file of its own.
  * The Lua scripts are added to that string at load time, which keeps them from being shipped twice.
+ * A function encloses the code, because a name at the top level could collide with a global, such
+ * as `gc`.
  */
 const threadCode = {
   name: 'thread-code',
@@ -87,7 +89,7 @@ const threadCode = {
         'const require = (id) => (id === "scripts" ? scripts : process.getBuiltinModule(id));';
       return `
         import * as scripts from '../../redis/scripts.generated.js';
-        export const code = 'const scripts = ' + JSON.stringify(scripts) + ${JSON.stringify(`;${require}${code}`)};
+        export const code = '(() => {const scripts = ' + JSON.stringify(scripts) + ${JSON.stringify(`;${require}${code}\n})();`)};
         export const folder = typeof __dirname === 'string' ? __dirname : undefined;`;
     },
   },

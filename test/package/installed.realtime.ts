@@ -30,6 +30,18 @@ describe('the installed package', () => {
     expect(await project.run(process.execPath, ['a.cjs'], env)).to.equal('true');
   });
 
+  together(
+    'extends locks in a worker thread that has a global named like its own variable',
+    async () => {
+      await using own = await startRedis();
+      await project.write({'b.cjs': WITH_REQUIRE});
+      // `--expose-gc` alone adds the global `gc`, a name that the minifier chooses only in some builds.
+      const args = ['--expose-gc-as=scripts', 'b.cjs'];
+
+      expect(await project.run(process.execPath, args, {REDIS_URL: own.url})).to.equal('true');
+    },
+  );
+
   together('extends locks in a worker thread with iovalkey alone', async () => {
     await using own = await startRedis();
     await using copy = await copyBeside('iovalkey');
