@@ -39,8 +39,11 @@ interface SentRelease extends SentRequest {
 export class Reclaims {
   readonly #lease: Lease;
   readonly #quorum: Quorum;
-  /** The value of `takeoverCount` when the masters were last known to have the lease in full. */
-  #takeovers = takeoverCount();
+  /**
+   * The value of `takeoverCount` when the masters were last known to have the lease in full. The
+   * worker thread does not request its leases, so any takeover can have come after their grants.
+   */
+  #takeovers = 0;
   /** Other readers go on counting while this lease is held, so its own fencing token is too low. */
   #lastCount = 0;
 

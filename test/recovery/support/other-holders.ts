@@ -17,7 +17,7 @@ import {PATIENT, type RealScene} from './real-scene.js';
 
 const WORKER = fileURLToPath(new URL('../workers/blocked-holder.worker.js', import.meta.url));
 
-const NAME = `${TAG}a`;
+export const NAME: string = `${TAG}a`;
 
 interface Holder extends Disposable {
   /** Ends the work, and resolves to whether the lock was held all the time. */
@@ -42,13 +42,20 @@ async function holderIn({
   };
 }
 
+/** Starts a process whose worker thread renews the lock, and whose main thread is blocked. */
+export function startBlockedHolder(
+  {setup, library}: RealScene,
+  options?: Pick<Task, 'changesOption'>,
+): Promise<Holder> {
+  const {places} = setup;
+  const task: Task = {library: library.name, places, name: NAME, ...PATIENT, ...options};
+  const child = spawn(process.execPath, [WORKER, JSON.stringify(task)], {stdio: 'pipe'});
+  child.stderr.pipe(process.stderr, {end: false});
+  return holderIn({child, ended: once(child, 'close').then(([code]) => code)});
+}
+
 export const OTHER_HOLDERS: Readonly<Record<'thread' | 'command' | 'redlock', StartHolder>> = {
-  thread: ({setup, library}) => {
-    const task: Task = {library: library.name, places: setup.places, name: NAME, ...PATIENT};
-    const child = spawn(process.execPath, [WORKER, JSON.stringify(task)], {stdio: 'pipe'});
-    child.stderr.pipe(process.stderr, {end: false});
-    return holderIn({child, ended: once(child, 'close').then(([code]) => code)});
-  },
+  thread: startBlockedHolder,
 
   command: ({setup: {places}}) => {
     const options = ['--ttl', '2m', ...(at(places, 0).topology === 'Cluster' ? ['--cluster'] : [])];

@@ -34,6 +34,13 @@ export interface KnownMaster extends Omit<Introduction, 'ranMs' | 'sinceAgoMs'> 
   readonly heardAt: number;
 }
 
+/** Known masters on their way to another client of the same node, which may be in another thread. */
+export interface MasterReport {
+  readonly masters: readonly KnownMaster[];
+  /** When the report was made. Each thread has its own clock, so only the ages of times count. */
+  readonly at: number;
+}
+
 let takeovers = 0;
 
 /** How many takeovers this thread has learned of. A lease needs no clock to compare two counts. */
@@ -120,6 +127,27 @@ export class KnownMasters {
   /** From now on, meetings neither read nor write the marker. */
   doWithoutMarker(): void {
     this.#isMarkerAllowed = false;
+  }
+
+  report(masters: readonly KnownMaster[]): MasterReport {
+    return {masters, at: this.now()};
+  }
+
+  /** Takes the masters of another client as met, so that their successors are recognised. */
+  learn({masters, at}: MasterReport): void {
+    const shiftMs = this.now() - at;
+    for (const master of masters) {
+      if (this.#byId.has(master.id)) continue;
+      this.#byId.set(master.id, {
+        ...master,
+        tookOverAt: master.tookOverAt + shiftMs,
+        takeoverNumber: master.takeoverNumber === 0 ? 0 : (takeovers += 1),
+        firstMetAt: master.firstMetAt + shiftMs,
+        metAt: master.metAt + shiftMs,
+        heardAt: master.heardAt + shiftMs,
+      });
+      this.#version += 1;
+    }
   }
 
   /** Notes the reply to a meeting. `earlier` is the master to which the route has led before. */
