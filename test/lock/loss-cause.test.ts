@@ -64,3 +64,27 @@ describe('the error of a lock with `maxHoldMs` whose process was stopped for lon
     expect(String(lock.signal.reason)).to.include('the process stopped');
   });
 });
+
+describe('the error of a lock that has expired while its process was stopped', () => {
+  const memory = new MemoryNodes();
+
+  it('names the pause, although Redis has meanwhile denied a late renewal', async () => {
+    const redis = at(memory.all, 0);
+    const process = memory.start({ttlMs: TTL_MS}, [redis]);
+    const lock = await process.acquire();
+    // Redis learns the script of the renewal.
+    await process.run(() => lock.extend());
+    const {signal} = lock;
+
+    redis.pause();
+    await memory.clock.advance(TTL_MS / 2);
+    process.machine.freeze();
+    await memory.clock.advance(TTL_MS);
+    redis.resume();
+    await memory.clock.advance(10);
+    process.machine.thaw();
+    await memory.clock.advance(10);
+
+    expect(String(signal.reason)).to.include('the process stopped');
+  });
+});
