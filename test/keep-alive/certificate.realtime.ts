@@ -17,6 +17,7 @@ describe('a worker thread that does not trust the certificate of Redis', () => {
     const port = await freePort();
     await using server = await startRedis({args: certificate.serverArgs(port)});
     const trusted = tls.getCACertificates();
+    // `setDefaultCACertificates` affects only the main thread.
     tls.setDefaultCACertificates([readFileSync(certificate.file)]);
     const client = new Redis({host: server.host, port, tls: {servername: 'localhost'}});
     using _ = closing(() => {
