@@ -39,17 +39,16 @@ interface SentRelease extends SentRequest {
 export class Reclaims {
   readonly #lease: Lease;
   readonly #quorum: Quorum;
-  /**
-   * The value of `takeoverCount` when the masters were last known to have the lease in full. The
-   * worker thread does not request its leases, so any takeover can have come after their grants.
-   */
-  #takeovers = 0;
+  /** The value of `takeoverCount` when the masters were last known to have the lease in full. */
+  #takeovers: number;
   /** Other readers go on counting while this lease is held, so its own fencing token is too low. */
   #lastCount = 0;
 
-  constructor(lease: Lease, quorum: Quorum) {
+  /** `mayBeLost` says that a takeover which is already known has come after the grant. */
+  constructor(lease: Lease, quorum: Quorum, mayBeLost: boolean) {
     this.#lease = lease;
     this.#quorum = quorum;
+    this.#takeovers = mayBeLost ? 0 : takeoverCount();
   }
 
   /** Notes that the lease is requested. A master that takes over from now on may lack the grant. */

@@ -1,36 +1,93 @@
 import {expect} from 'chai';
+import {Redis} from 'ioredis';
 
+import {blockUntilRenewed, watchRenewal} from '../support/block-until-renewed.js';
 import {libraryOf} from '../support/clients/clients.js';
+import {closing} from '../support/clients/closing.js';
 import {concurrentTests} from '../support/concurrent-tests.js';
-import {keyOf} from '../support/nodes.js';
-import {FORGETFUL} from '../support/servers/forgetful.js';
+import {at, keyOf} from '../support/nodes.js';
+import {FORGETFUL, type SetupName} from '../support/servers/forgetful.js';
 import {call} from '../support/servers/group.js';
+import {TestLocker} from '../support/test-locker.js';
 import {until} from '../support/until.js';
 import {NAME, startBlockedHolder} from './support/other-holders.js';
 import {RealScene} from './support/real-scene.js';
+import type {Circumstance} from './workers/blocked-holder.worker.js';
 
-const CASES = {
-  'has not reached Redis before the restart': {isKeptOut: true, changesOption: false},
-  'has just got new connections': {isKeptOut: false, changesOption: true},
-  'has got new connections, and has never reached Redis': {isKeptOut: true, changesOption: true},
-};
+const sceneOf = async (setup: SetupName): Promise<RealScene> =>
+  new RealScene(await FORGETFUL[setup](), libraryOf('ioredis 6'));
 
-describe('the worker thread of a blocked process, when Redis restarts without its data', () => {
+/** Leaves a thread that has met the present master. */
+const warmUp = (locker: TestLocker): Promise<void> =>
+  locker.using('warm-up', (lock) => until(watchRenewal(lock)));
+
+async function expectReclaimAndPause(scene: RealScene, circumstance?: Circumstance) {
+  using holder = await startBlockedHolder(scene, circumstance);
+
+  await scene.replaceMaster();
+
+  await until(async () => (await call(scene.setup.master, 'EXISTS', keyOf(NAME))) === 1);
+  await scene.expectPause(await scene.newLocker());
+  expect(await holder.finish()).to.equal(true);
+}
+
+describe('the worker thread of a blocked process, when the next master has no trace of the past', () => {
   const together = concurrentTests();
 
-  for (const [circumstance, {isKeptOut, changesOption}] of Object.entries(CASES)) {
-    together(`puts its lock back and begins the pause if it ${circumstance}`, async () => {
-      const setup = await FORGETFUL['one server without a snapshot']();
-      await using scene = new RealScene(setup, libraryOf('ioredis 6'));
-      // The main thread takes the only connection. The restart lifts the limit.
-      if (isKeptOut) await call(setup.master, 'CONFIG', 'SET', 'maxclients', '1');
-      using holder = await startBlockedHolder(scene, {changesOption});
+  together('keeps its lock although it has never reached the former master', async () => {
+    await using scene = await sceneOf('one server without a snapshot');
+    // The main thread takes the only connection. The restart lifts the limit.
+    await call(scene.setup.master, 'CONFIG', 'SET', 'maxclients', '1');
 
-      await scene.replaceMaster();
+    await expectReclaimAndPause(scene);
+  });
 
-      await until(async () => (await call(setup.master, 'EXISTS', keyOf(NAME))) === 1);
-      await scene.expectPause(await scene.newLocker());
-      expect(await holder.finish()).to.equal(true);
-    });
-  }
+  together('keeps a lock whose grant the main thread reads only after the restart', async () => {
+    await using scene = await sceneOf('one server without a snapshot');
+
+    await expectReclaimAndPause(scene, 'unread grant');
+  });
+
+  together('keeps its lock although it has just got new connections to a Cluster', async () => {
+    await using scene = await sceneOf('a Cluster');
+    await scene.setup.fallBehind();
+
+    await expectReclaimAndPause(scene, 'new connections');
+  });
+});
+
+describe('the worker thread, with a lock that was granted after a takeover', () => {
+  const OPTIONS = {keepAlive: 'worker', ttlMs: 3000, recoveryPauseMs: 200} as const;
+
+  it('does not put the lock back if somebody has deleted it', async () => {
+    await using setup = await FORGETFUL['one server without a snapshot']();
+    const client = new Redis(setup.master.url).on('error', () => {});
+    using _ = closing(() => client.disconnect());
+    await using locker = new TestLocker(client, OPTIONS);
+    await warmUp(locker);
+    await setup.crash();
+    await setup.takeOver();
+    await warmUp(locker);
+    const lock = await locker.acquire(NAME);
+
+    await client.del(keyOf(NAME));
+
+    expect(blockUntilRenewed(lock)).to.equal(false);
+  });
+
+  it('does not put the lock on the former master, to which the thread is still connected', async () => {
+    await using setup = await FORGETFUL['one moving address']();
+    const former = setup.master;
+    const client = new Redis(at(at(setup.places, 0).addresses, 0));
+    using _ = closing(() => client.disconnect());
+    await using locker = new TestLocker(client, OPTIONS);
+    await warmUp(locker);
+    await setup.takeOver();
+    client.disconnect(true);
+    const lock = await locker.acquire(NAME);
+
+    await until(watchRenewal(lock));
+
+    expect(await call(former, 'EXISTS', keyOf(NAME))).to.equal(0);
+  });
 });

@@ -12,7 +12,7 @@ import {SENTINEL_NAME, type Place} from '../../support/clients/place.js';
 import {Deferred} from '../../support/deferred.js';
 import {at} from '../../support/nodes.js';
 import {TAG} from '../../support/servers/forgetful.js';
-import type {Task} from '../workers/blocked-holder.worker.js';
+import type {Circumstance, Task} from '../workers/blocked-holder.worker.js';
 import {PATIENT, type RealScene} from './real-scene.js';
 
 const WORKER = fileURLToPath(new URL('../workers/blocked-holder.worker.js', import.meta.url));
@@ -45,10 +45,10 @@ async function holderIn({
 /** Starts a process whose worker thread renews the lock, and whose main thread is blocked. */
 export function startBlockedHolder(
   {setup, library}: RealScene,
-  options?: Pick<Task, 'changesOption'>,
+  circumstance?: Circumstance,
 ): Promise<Holder> {
   const {places} = setup;
-  const task: Task = {library: library.name, places, name: NAME, ...PATIENT, ...options};
+  const task: Task = {library: library.name, places, name: NAME, ...PATIENT, circumstance};
   const child = spawn(process.execPath, [WORKER, JSON.stringify(task)], {stdio: 'pipe'});
   child.stderr.pipe(process.stderr, {end: false});
   return holderIn({child, ended: once(child, 'close').then(([code]) => code)});

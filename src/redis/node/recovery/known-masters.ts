@@ -34,10 +34,10 @@ export interface KnownMaster extends Omit<Introduction, 'ranMs' | 'sinceAgoMs'> 
   readonly heardAt: number;
 }
 
-/** Known masters on their way to another client of the same node, which may be in another thread. */
+/** Known masters on their way to the worker thread, which has its own client of the same node. */
 export interface MasterReport {
   readonly masters: readonly KnownMaster[];
-  /** When the report was made. Each thread has its own clock, so only the ages of times count. */
+  /** When the report was made. Each thread has its own clock, so the receiver shifts all times. */
   readonly at: number;
 }
 
@@ -129,11 +129,12 @@ export class KnownMasters {
     this.#isMarkerAllowed = false;
   }
 
+  /** Returns what another thread needs to `learn` these masters. */
   report(masters: readonly KnownMaster[]): MasterReport {
     return {masters, at: this.now()};
   }
 
-  /** Takes the masters of another client as met, so that their successors are recognised. */
+  /** Counts the masters of another thread as met, so that their successors are recognised. */
   learn({masters, at}: MasterReport): void {
     const shiftMs = this.now() - at;
     for (const master of masters) {
