@@ -1,6 +1,6 @@
-import {register} from 'node:module';
 import {parentPort, workerData} from 'node:worker_threads';
 
+import {changeLibrary} from '../../support/change-library.js';
 import {treatUnexpectedAsUnhandled} from '../../support/unhandled-rejections.js';
 import {hideOwnWarnings} from '../../support/warning.js';
 import {CONTROLS, MUTATIONS} from './mutations.js';
@@ -14,8 +14,7 @@ treatUnexpectedAsUnhandled();
 const {from, step, to, mutation = '', otherVersion, stopsAtFailure} = workerData as WorkerTask;
 
 const {finds, plan, contention, changes} = MUTATIONS[mutation] ?? CONTROLS[mutation] ?? {};
-if (changes !== undefined)
-  register('../../support/change-library.js', import.meta.url, {data: changes});
+if (changes !== undefined) changeLibrary(changes);
 // Not before, because they load the library.
 const {Locker} = await import('holdfast');
 const {simulate} = await import('./simulate.js');

@@ -1,12 +1,6 @@
 // Uses the package while it finds no modules and globals of Node.js, like in the runtime of an edge
 // function. With the argument `throwing`, their functions exist but throw, as in Next.js.
-import {register} from 'node:module';
-
-// A dependency of the client imports other files in other runtimes.
-const HOOKS = `export const resolve = (name, context, next) => {
-  if (name.startsWith('node:') && !context.parentURL.includes('uncrypto')) throw new Error(name);
-  return next(name, context);
-};`;
+import {registerHooks} from 'node:module';
 
 const DIST = new URL('.', import.meta.resolve('holdfast')).href;
 
@@ -27,7 +21,15 @@ const {argv, stdout} = process;
 const [, , url = '', token = '', functions] = argv;
 const timers: NodeJS.Timeout[] = [];
 
-register(`data:text/javascript,${encodeURIComponent(HOOKS)}`);
+registerHooks({
+  resolve(name, context, next) {
+    // A dependency of the client imports other files in other runtimes.
+    if (name.startsWith('node:') && context.parentURL?.includes('uncrypto') !== true) {
+      throw new Error(name);
+    }
+    return next(name, context);
+  },
+});
 hide('setTimeout', (callback: () => void, ms: number) => timers.push(setTimeout(callback, ms)));
 hide('clearTimeout', (id: number | undefined) => clearTimeout(timers[(id ?? 0) - 1]));
 for (const name of ['Buffer', 'SharedArrayBuffer']) hide(name);

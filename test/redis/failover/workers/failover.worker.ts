@@ -1,7 +1,5 @@
 // Lets masters fail while locks are acquired, and prints what became of the locks: node failover.worker.js '{"tasks": […], …}'
-import {register} from 'node:module';
-
-import type {Change} from '../../../support/change-library.js';
+import {changeLibrary, type Change} from '../../../support/change-library.js';
 import {treatUnexpectedAsUnhandled} from '../../../support/unhandled-rejections.js';
 import type {Failover, FailoverOptions} from '../support/failover.js';
 
@@ -17,9 +15,7 @@ export interface Tasks {
 }
 
 const {library: name, tasks, atATime, changes} = JSON.parse(process.argv[2] ?? '') as Tasks;
-if (changes !== undefined) {
-  register('../../../support/change-library.js', import.meta.url, {data: changes});
-}
+if (changes !== undefined) changeLibrary(changes);
 // Not before, because they load the library.
 const {failOver} = await import('../support/failover.js');
 const {libraries} = await import('../../../support/clients/clients.js');
