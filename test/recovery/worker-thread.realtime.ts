@@ -21,12 +21,17 @@ const sceneOf = async (setup: SetupName): Promise<RealScene> =>
 const warmUp = (locker: TestLocker): Promise<void> =>
   locker.using('warm-up', (lock) => until(watchRenewal(lock)));
 
+const untilMasterHasLock = ({setup}: RealScene): Promise<void> =>
+  until(async () => (await call(setup.master, 'EXISTS', keyOf(NAME))) === 1);
+
 async function expectReclaimAndPause(scene: RealScene, circumstance?: Circumstance) {
   using holder = await startBlockedHolder(scene, circumstance);
+  // This holder prints its line as soon as it has sent the request, which Redis may not have read.
+  if (circumstance === 'unread grant') await untilMasterHasLock(scene);
 
   await scene.replaceMaster();
 
-  await until(async () => (await call(scene.setup.master, 'EXISTS', keyOf(NAME))) === 1);
+  await untilMasterHasLock(scene);
   await scene.expectPause(await scene.newLocker());
   expect(await holder.finish()).to.equal(true);
 }
