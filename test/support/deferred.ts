@@ -1,4 +1,4 @@
-/** A promise with methods that settle it. */
+/** Like `Promise.withResolvers`, but also tells whether the promise is settled. */
 export class Deferred<T> {
   readonly #resolvers = Promise.withResolvers<T>();
   readonly promise: Promise<T> = this.#resolvers.promise;

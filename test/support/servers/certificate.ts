@@ -1,5 +1,5 @@
 import {execFile} from 'node:child_process';
-import {mkdtemp, rm} from 'node:fs/promises';
+import {mkdtempDisposable} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {promisify} from 'node:util';
@@ -16,7 +16,7 @@ export interface Certificate extends AsyncDisposable {
 }
 
 export async function newCertificate(): Promise<Certificate> {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-tls-'));
+  const {path: folder, remove} = await mkdtempDisposable(join(tmpdir(), 'holdfast-tls-'));
   const [keyFile, file] = [join(folder, 'key.pem'), join(folder, 'cert.pem')];
   await promisify(execFile)('openssl', [...REQUEST.split(' '), '-keyout', keyFile, '-out', file]);
   const files = ['--tls-cert-file', file, '--tls-key-file', keyFile, '--tls-ca-cert-file', file];
@@ -24,6 +24,6 @@ export async function newCertificate(): Promise<Certificate> {
     file,
     keyFile,
     serverArgs: (port) => ['--tls-port', `${port}`, '--tls-auth-clients', 'no', ...files],
-    [Symbol.asyncDispose]: () => rm(folder, {recursive: true, force: true}),
+    [Symbol.asyncDispose]: remove,
   };
 }
