@@ -1,7 +1,7 @@
 // Checks the two arguments of a locker together, because its clients decide which options are valid.
 
-import {rangeError} from '../common/check.ts';
-import {warnOfMistakes} from '../common/name.ts';
+import {rangeError} from '../common/arguments/check.ts';
+import {warnOfMistakes} from '../common/arguments/name.ts';
 import {MAX_NODES} from '../lease/vote.ts';
 import type {AdaptedClient} from '../redis/clients/client.ts';
 import {adaptForLocker} from '../redis/clients/cluster/cluster-prefix.ts';

@@ -1,4 +1,4 @@
-import {afterInput, MAX_TIMER_MS} from './runtime.ts';
+import {afterInput, MAX_TIMER_MS} from './timers.ts';
 
 /** Can postpone the end of a timeout, once. */
 export interface Grace {

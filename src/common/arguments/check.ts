@@ -3,7 +3,7 @@
 // the place of a keyword.
 
 import {editDistance} from './edit-distance.ts';
-import {warnOnce} from './runtime.ts';
+import {warnOnce} from '../runtime/warnings.ts';
 
 /**
  * Describes a value for an error message. Never returns the text of a string, which may be a

@@ -1,4 +1,4 @@
-import {afterInput, unref} from './runtime.ts';
+import {afterInput, unref} from './timers.ts';
 
 /** Rejects when a promise is not settled in time. */
 export async function within<T>(ms: number, promise: Promise<T>): Promise<T> {

@@ -2,7 +2,7 @@
 // addresses stand in the fields of an error, and the message omits these details. This file adds the
 // details to the message again, for operators.
 
-import {findCause} from './find-cause.ts';
+import {findCause} from '../errors/find-cause.ts';
 import {messageOf} from './message-of.ts';
 
 /** A part of a message, and the same part with nothing omitted. */

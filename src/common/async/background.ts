@@ -2,8 +2,8 @@
 // linter accepts no other way to leave a promise alone in the source: neither `void`, nor `then`
 // with two callbacks, either of which can throw.
 
-import {isError} from './is-error.ts';
-import {warnOnce} from './runtime.ts';
+import {isError} from '../errors/is-error.ts';
+import {warnOnce} from '../runtime/warnings.ts';
 
 /** Lets work go on that nobody awaits. The work itself must handle the errors that it expects. */
 export function inBackground(work: Promise<unknown> | undefined): void {

@@ -1,4 +1,4 @@
-import {isError} from './is-error.ts';
+import {isError} from '../errors/is-error.ts';
 
 /**
  * Returns the message of an error, or the messages of the errors that it only wraps. Node.js wraps

@@ -1,4 +1,4 @@
-import {within} from './within.ts';
+import {within} from '../../../common/time/within.ts';
 
 const TICK_MS = 50;
 

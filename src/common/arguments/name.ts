@@ -5,7 +5,7 @@
 // cut in the middle of different emojis can have the same keys.
 
 import {rangeError, typeError} from './check.ts';
-import {warnOnce} from './runtime.ts';
+import {warnOnce} from '../runtime/warnings.ts';
 
 /**
  * A name is sent in several keys with every request, and Redis serves nobody else while a script
