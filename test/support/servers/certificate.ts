@@ -16,14 +16,14 @@ export interface Certificate extends AsyncDisposable {
 }
 
 export async function newCertificate(): Promise<Certificate> {
-  const {path: folder, remove} = await mkdtempDisposable(join(tmpdir(), 'holdfast-tls-'));
-  const [keyFile, file] = [join(folder, 'key.pem'), join(folder, 'cert.pem')];
+  const folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-tls-'));
+  const [keyFile, file] = [join(folder.path, 'key.pem'), join(folder.path, 'cert.pem')];
   await promisify(execFile)('openssl', [...REQUEST.split(' '), '-keyout', keyFile, '-out', file]);
   const files = ['--tls-cert-file', file, '--tls-key-file', keyFile, '--tls-ca-cert-file', file];
   return {
     file,
     keyFile,
     serverArgs: (port) => ['--tls-port', `${port}`, '--tls-auth-clients', 'no', ...files],
-    [Symbol.asyncDispose]: remove,
+    [Symbol.asyncDispose]: () => folder.remove(),
   };
 }
