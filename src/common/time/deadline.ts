@@ -6,6 +6,14 @@ export interface Grace {
   readonly graceMs: number;
 }
 
+/** What can postpone the end of a timeout. */
+interface Postponements {
+  /** Can at most double the timeout. */
+  readonly grace?: Grace | undefined;
+  /** Returns by how much the timeout has grown since it began. It is asked once, at the end. */
+  readonly addedMs?: () => number;
+}
+
 /**
  * Ends a wait after a timeout, or when one of some signals aborts. Always close it, or its timer
  * and its listeners stay.
@@ -25,15 +33,12 @@ export class Deadline {
   #isClosed = false;
   #onEnd: ((reason: unknown) => void) | undefined;
 
-  /**
-   * `timedOut` returns the reason with which the deadline ends when `ms` is over. `grace` can at
-   * most double the timeout.
-   */
+  /** `timedOut` returns the reason with which the deadline ends when `ms` is over. */
   constructor(
     ms: number,
     signals: readonly (AbortSignal | undefined)[],
     timedOut?: () => Error,
-    grace?: Grace,
+    postponements?: Postponements,
   ) {
     for (const signal of signals) {
       if (signal?.aborted === true) {
@@ -44,7 +49,7 @@ export class Deadline {
         this.#stops.push(onAbort(signal, () => this.end(signal.reason)));
       }
     }
-    if (ms !== Infinity || timedOut !== undefined) this.#endAfter(ms, timedOut, grace);
+    if (ms !== Infinity || timedOut !== undefined) this.#endAfter(ms, timedOut, postponements);
   }
 
   /** Says the same as `signal.aborted`, without the cost of creating that signal. */
@@ -108,12 +113,12 @@ export class Deadline {
    * Sets the timer. It is set even for an endless wait, because it keeps a process alive that has
    * nothing else to do.
    */
-  #endAfter(ms: number, timedOut?: () => Error, grace?: Grace): void {
-    const laterMs = ms - MAX_TIMER_MS;
+  #endAfter(ms: number, timedOut?: () => Error, {grace, addedMs}: Postponements = {}): void {
     this.#timer = setTimeout(
       () => {
+        const laterMs = ms > MAX_TIMER_MS ? ms - MAX_TIMER_MS : (addedMs?.() ?? 0);
         const graceMs = Math.min(grace?.graceMs ?? 0, ms);
-        if (laterMs > 0) this.#endAfter(laterMs, timedOut, grace);
+        if (laterMs > 0) this.#endAfter(laterMs, timedOut, {grace});
         else if (graceMs > 0) this.#endAfter(graceMs, timedOut);
         // Node.js runs timers before it reads sockets. So after a busy turn, the awaited reply may
         // be there but unread, and is given its chance first.

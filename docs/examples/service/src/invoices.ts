@@ -13,8 +13,10 @@ export interface Invoices {
 const lockName = (invoice: string): string => `invoice:${invoice}`;
 
 const LOCK_OPTIONS = {
-  // How long a request waits for the lock, or for a Redis that is down. With more than 10 s, a
-  // request outlasts the pause that follows a restart of Redis.
+  // After a restart of Redis, requests wait for one TTL, which is 10 s by default. The price of a
+  // shorter TTL is that a running payment can lose its lock if Redis is away for over a second.
+  ttlMs: 3000,
+  // How long a request waits for the lock, or for a Redis that is down and the pause after that.
   timeoutMs: 12_000,
   // After this time, `lock.signal` aborts, so that a provider that hangs cannot block an invoice.
   // Raise it, together with `SHUTDOWN_MS` in main.ts, if your work can take longer.
