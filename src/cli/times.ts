@@ -2,7 +2,7 @@ const UNITS = {ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000} as const;
 
 /** One amount with its unit, such as `30min`, in the spellings of systemd, Go and `sleep`. */
 const PART =
-  /(?<amount>\d+(?:\.\d+)?)\s*(?:(?<ms>ms|msecs?|milliseconds?)|(?<s>s|secs?|seconds?)|(?<m>m|mins?|minutes?)|(?<h>h|hrs?|hours?)|(?<d>d|days?))(?![a-z])\s*/gy;
+  /(?<amount>\d+|\d*\.\d+)\s*(?:(?<ms>ms|msecs?|milliseconds?)|(?<s>s|secs?|seconds?)|(?<m>m|mins?|minutes?)|(?<h>h|hrs?|hours?)|(?<d>d|days?))(?![a-z])\s*/giy;
 
 /**
  * Parses a time such as `500ms`, `1.5m` or `1h 30min` to milliseconds. Returns undefined if the
