@@ -46,23 +46,16 @@ export const rangeError = (
   advice?: string,
 ): RangeError => new RangeError(message(name, expected, got, advice));
 
-/**
- * Checks that a value is a whole number from `min` to `max`. `Infinity` is allowed if it is `max`.
- * See {@link typeError}.
- */
+/** Checks that a value is a whole number from `min` to `max`. */
 export function checkWhole(
   name: string,
   value: unknown,
   min: number,
-  unit: string,
   max: number,
-  advice?: string,
 ): asserts value is number {
-  const isWhole = Number.isSafeInteger(value) || value === Infinity;
-  if (typeof value === 'number' && isWhole && value >= min && value <= max) return;
-  const upTo = max === Infinity ? ', or Infinity' : ` to ${max}`;
-  const expected = `a whole number${unit} from ${min}${upTo}`;
-  throw (typeof value === 'number' ? rangeError : typeError)(name, expected, value, advice);
+  if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return;
+  const expected = `a whole number from ${min} to ${max}`;
+  throw (typeof value === 'number' ? rangeError : typeError)(name, expected, value);
 }
 
 /** Checks the length of a text. The error tells it in place of the text. See {@link typeError}. */

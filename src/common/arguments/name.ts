@@ -21,6 +21,8 @@ const MAX_BYTES_PER_UNIT = 3;
 
 const BYTE_ORDER_MARK = '\uFEFF';
 
+const TO_SEE_THE_CALL = 'To see the call, run node with --trace-warnings --stack-trace-limit=30';
+
 /** Whether a name is long enough that it may exceed the limit, which only counting can tell. */
 export const mayBeTooLong = (name: string): boolean =>
   name.length * MAX_BYTES_PER_UNIT > MAX_NAME_BYTES;
@@ -66,7 +68,28 @@ const WRONG_VALUE =
   /(?<![\p{L}\p{N} ])(?:undefined|NaN)(?=$|[:/|&}@])|(?<=^|[:/={])(?<!":)null(?=$|[:/&}])|\[object \w+\]/u;
 
 /**
- * Checks a name under which callers get the result of another caller, or skip their work. A lock
+ * The same between any separators, or without any, except for the `null` of JSON. A correct name can
+ * match, so this pattern must only cost time. `NaN` is short enough to occur within random IDs.
+ */
+const POSSIBLY_WRONG_VALUE =
+  /undefined|\[object |(?<![\p{L}\p{N}])NaN(?![\p{L}\p{N}])|(?!(?<=":|[[,])null[,\]}])null(?![\p{L}\p{N}])/u;
+
+/**
+ * Whether the callers of `once` with this name may get each other's result. If the name may lack a
+ * value, they can be unrelated, and the process gets a warning.
+ */
+export function mayShareRun(name: string): boolean {
+  if (!POSSIBLY_WRONG_VALUE.test(name)) return true;
+  warnOnce(
+    'A name of `once` contains undefined, null, NaN or [object …], which may stand for a missing value. Under such a name, each caller runs its own function, and no result is kept. If the name is right, use a hash of it',
+    'HOLDFAST_NAME',
+    TO_SEE_THE_CALL,
+  );
+  return false;
+}
+
+/**
+ * Checks the name of a job, under which callers skip their work. A lock
  * is spared: its callers only wait needlessly, and a new name would not exclude the old one.
  *
  * @throws {RangeError} if the name comes from a template with a missing or wrong value.
@@ -75,7 +98,7 @@ export function checkNameOfRun(name: string): void {
   const [wrong] = WRONG_VALUE.exec(name) ?? [];
   if (wrong === undefined) return;
   throw new RangeError(
-    `Expected a name without "${wrong}", because unrelated callers would share one run. Find out why that value is missing or wrong. Write \`\${value ?? 'none'}\` only if all callers without the value may share one run. Hash a text that comes from a visitor`,
+    `Expected a name without "${wrong}", because unrelated callers would share one run. Find out why that value is missing or wrong. Write \`\${value ?? 'none'}\` only if all callers without the value may share one run`,
   );
 }
 
@@ -105,13 +128,10 @@ function warnOfInvisible(problem: string): void {
   );
 }
 
-/** How the warning about a wrong value begins. With such a name, a lock still excludes others. */
-export const WRONG_VALUE_WARNING = 'A name or key prefix contains';
-
 function warnOfWrongValue(text: string): void {
   warnOnce(
-    `${WRONG_VALUE_WARNING} ${text}. If that text stands for a missing or wrong value, unrelated callers share one lock, limit or result`,
+    `A name or key prefix contains ${text}. If that text stands for a missing or wrong value, unrelated callers share one lock or limit`,
     'HOLDFAST_NAME',
-    'To see the call, run node with --trace-warnings --stack-trace-limit=30',
+    TO_SEE_THE_CALL,
   );
 }

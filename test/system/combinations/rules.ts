@@ -24,6 +24,8 @@ export type Rule =
   | 'reentrant'
   /** `locker.current` returns the lock of the section around the caller, and no other. */
   | 'current'
+  /** The end of an `await using` block aborts the signal of its lock. */
+  | 'signal'
   /** `ifUnavailable` is called only in an outage, and only in place of the work. */
   | 'fallback'
   /** `ifUnavailable` is not called within a second after its server has served the locker. */

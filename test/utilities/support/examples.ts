@@ -62,8 +62,8 @@ export const examples: Record<string, Record<string, string>> = {
       given  SET dedup:42 seen PX 90000
       setIfNotExistsWithTTL("dedup:42", "again", 99)  ->  false
       then   GET dedup:42  =  "seen"`,
-    'TTL of half a millisecond': `
-      setIfNotExistsWithTTL("dedup:43", "seen", 0.5)  ->  throws RangeError (names ttlMs)
+    'TTL of 0': `
+      setIfNotExistsWithTTL("dedup:43", "seen", 0)  ->  throws RangeError (names ttlMs)
       then   EXISTS dedup:43  =  0`,
   },
   getOrSet: {
