@@ -35,5 +35,5 @@ export function msUntil(header: string | null): number {
     .map((value) => parse(value.trim()))
     .filter((ms) => !Number.isNaN(ms));
   if (waits.length === 0) return 10_000;
-  return Math.min(Math.ceil(Math.max(0, ...waits)), 3_600_000);
+  return Math.min(Math.max(0, ...waits), 3_600_000);
 }

@@ -9,6 +9,8 @@ const PART =
  * text is not a time.
  */
 export function parseTime(text: string): number | undefined {
+  // For systemd, that is a month.
+  if (/\d\s*M\b/.test(text)) return undefined;
   const parts = [...text.trim().matchAll(PART)];
   if (parts.length === 0 || parts.map(([part]) => part).join('') !== text.trim()) return undefined;
   return Math.round(

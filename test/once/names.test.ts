@@ -18,7 +18,8 @@ describe('`once` under a name', () => {
     'userundefined',
     'a:null:b',
     'token_null',
-    'acme,null',
+    'token,null,acme',
+    JSON.stringify(['token', undefined]),
     'page:/items?cursor=null',
     'report.NaN.pdf',
     '{[object Promise]}:a',
@@ -76,7 +77,7 @@ describe('`once` under a name', () => {
 
   it('with JSON, or with such a word inside another, keeps its result', async () => {
     const process = start();
-    for (const name of ['{"after":null}', '[null,null]', 'a:nullable', 'id:x7NaNq']) {
+    for (const name of ['{"after":null}', 'a:nullable', 'id:x7NaNq']) {
       await process.run((locker) => locker.once(name, () => 'first', KEPT));
 
       expect(await process.run((locker) => locker.once(name, () => 'second')), name).to.equal(

@@ -25,6 +25,7 @@ describe('after a flush, a waiter', () => {
 
   for (const [title, hold, take] of [
     ['for a lock', writer, writer],
+    ['with a short TTL', writer, (locker: Locker) => locker.acquire('a', {ttlMs: 1000})],
     ['behind a reader', reader, writer],
     ['for a shared lock', writer, reader],
     ['for a permit', permit, permit],

@@ -68,11 +68,11 @@ const WRONG_VALUE =
   /(?<![\p{L}\p{N} ])(?:undefined|NaN)(?=$|[:/|&}@])|(?<=^|[:/={])(?<!":)null(?=$|[:/&}])|\[object \w+\]/u;
 
 /**
- * The same between any separators, or without any, except for the `null` of JSON. A correct name can
+ * The same between any separators, or without any, except for a field of JSON that is `null`. A correct name can
  * match, so this pattern must only cost time. `NaN` is short enough to occur within random IDs.
  */
 const POSSIBLY_WRONG_VALUE =
-  /undefined|\[object |(?<![\p{L}\p{N}])NaN(?![\p{L}\p{N}])|(?!(?<=":|[[,])null[,\]}])null(?![\p{L}\p{N}])/u;
+  /undefined|\[object |(?<![\p{L}\p{N}])NaN(?![\p{L}\p{N}])|(?<!":)null(?![\p{L}\p{N}])/u;
 
 /**
  * Whether the callers of `once` with this name may get each other's result. If the name may lack a
