@@ -1,6 +1,6 @@
--- Lets a key live for at least `ttlMs` from now. The key's life is never shortened, because a
--- request that arrives late must not undo a longer extension. (`PEXPIRE ... GT` needs Redis 7, and
--- would leave a new key without a TTL.)
+-- Lets a key live for at least `ttlMs` from now, and returns its TTL. The key's life is never
+-- shortened, because a request that arrives late must not undo a longer extension. (`PEXPIRE ...
+-- GT` needs Redis 7, and would leave a new key without a TTL.)
 --
 -- The function writes even if the TTL stays the same. Callers rely on that write for two reasons:
 -- replicas can only confirm a request that has written something, and a server that is out of
@@ -11,5 +11,7 @@
 -- in order to set it back, and gives a key its TTL after the last write that could create the key.
 local function prolong(key, ttlMs)
   local remainingMs = redis.call('PTTL', key)
-  redis.call('PEXPIRE', key, remainingMs > tonumber(ttlMs) and remainingMs or ttlMs)
+  local isLonger = remainingMs > tonumber(ttlMs)
+  redis.call('PEXPIRE', key, isLonger and remainingMs or ttlMs)
+  return isLonger and remainingMs or ttlMs
 end

@@ -6,7 +6,7 @@ local function serverMs()
   if not clockMs then
     local time = redis.call('TIME')
     clockUs = time[1] * 1000000 + time[2]
-    clockMs = math.floor(clockUs / 1000)
+    clockMs = (clockUs - clockUs % 1000) / 1000
   end
   return clockMs
 end

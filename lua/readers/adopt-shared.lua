@@ -15,13 +15,13 @@ end
 local ttlMs, counterTtlMs = ARGV[1], ARGV[2]
 
 local function adoptShared(lock, counter, readers, token, previousToken)
-  local previousMembers = membersOf(previousToken)
-  local expiry = math.max(expiryOf(readers, previousMembers), expiryOf(readers, membersOf(token)))
+  local members, previousMembers = membersOf(token), membersOf(previousToken)
+  local expiry = math.max(expiryOf(readers, previousMembers), expiryOf(readers, members))
   if expiry <= serverMs() or redis.call('GET', lock) ~= SHARED then return NOT_OWNED end
 
   -- PEXPIRE comes first, because a server that is out of memory refuses ZADD as the first write.
   prolong(lock, ttlMs)
-  local fence = joinReaders(lock, counter, readers, token, ttlMs, counterTtlMs)
+  local fence = joinReaders(lock, counter, readers, SHARED, members, ttlMs, counterTtlMs)
   if isError(fence) then return fence end
   removeMembers(readers, previousMembers)
   fitToReaders(lock, readers)

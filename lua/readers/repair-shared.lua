@@ -14,7 +14,7 @@ local function repairShared(lock, counter, readers, token, fence)
   local owner = redis.call('GET', lock)
   if owner and owner ~= SHARED then return NOT_OWNED end
 
-  local ownFence = joinReaders(lock, counter, readers, token, ttlMs, counterTtlMs)
+  local ownFence = joinReaders(lock, counter, readers, owner, membersOf(token), ttlMs, counterTtlMs)
   if not isError(ownFence) and ownFence < tonumber(fence) then
     redis.call('SET', counter, fence, 'PX', counterTtlMs)
   end

@@ -16,8 +16,8 @@
 -- that a window has fewer than about 100 groups however large the limit is. A group only ever makes
 -- calls count longer, which is safe, and by less than GROUP_SHARE of the window.
 
--- A group grows to this part of the limit, and spans at most this part of the window.
-local GROUP_SHARE = 1 / 32
+-- A group grows to a 32nd of the limit, and spans at most a 32nd of the window.
+local GROUP_SHARE = 0.03125
 
 -- Returns what an API has counted, plus the calls that have started since. 0 if that is over.
 local function usedByApi(rate)
