@@ -1,3 +1,7 @@
 -- Returns a whole number as a text. Redis itself would take longer to convert a number in a
--- command, and would write a large one as 1e+15.
-local function digits(number) return string.format('%d', number) end
+-- command. The format `%.0f` is slow too, and on a 32-bit server `%d` ends at 2^31, so a large
+-- number is written in two parts.
+local function digits(number)
+  if number < 1e9 then return string.format('%d', number) end
+  return string.format('%d%09d', number / 1e9, number % 1e9)
+end
