@@ -142,7 +142,7 @@ export function checkDone(name: string, result: unknown): void {
   const isIterator = 'next' in result && typeof result.next === 'function';
   if (!isIterator && ['subscribe', 'pipe'].every((method) => hasMethod(result, method))) {
     throw new TypeError(
-      `Expected \`${name}\` to be done when it returns, got an Observable, which would run without the lock. Await it inside of \`${name}\`, as with \`lastValueFrom\` of RxJS`,
+      `Expected \`${name}\` to be done when it returns, got an Observable, which would run without the lock. Await it inside \`${name}\`, as with \`lastValueFrom\` of RxJS`,
     );
   }
   if (!isIterator || !(Symbol.iterator in result || Symbol.asyncIterator in result)) return;
@@ -154,5 +154,5 @@ const hasMethod = (value: object, name: string): boolean =>
 
 const notDone = (name: string): TypeError =>
   new TypeError(
-    `Expected \`${name}\` to be done when it returns, got a generator, which would run without the lock. Iterate inside of \`${name}\``,
+    `Expected \`${name}\` to be done when it returns, got a generator, which would run without the lock. Iterate inside \`${name}\``,
   );

@@ -36,7 +36,7 @@ export function callBack<Args extends unknown[], Result>(
 const warnOfUnexpected = (error: unknown): void =>
   warnOf(
     error,
-    'A task of holdfast has failed. Please report this, unless the error is from your Redis client',
+    'A background task in holdfast has failed. Please report this, unless the error is from your Redis client',
     'HOLDFAST_UNEXPECTED',
   );
 
