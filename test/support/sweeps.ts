@@ -1,6 +1,6 @@
 // A sweep repeats a test for many cases. With `SWEEPS=sample`, only a sample of the costly sweeps
 // runs. The script of `npm test` sets that variable, and `.ci/run` sets it for the upgrade tests.
-// Every other command runs all cases.
+// Every other command runs all cases. A test that a sample skips counts as pending.
 
 const areWhole = process.env['SWEEPS'] !== 'sample';
 
