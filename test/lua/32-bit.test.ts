@@ -42,8 +42,9 @@ describe('a 32-bit server', () => {
     await using other = await newLocker();
     const name = newName();
 
-    await using _permit = await one.semaphore(name, {permits: 1}).acquire();
+    await using permit = await one.semaphore(name, {permits: 1}).acquire();
 
     expect(await other.semaphore(name, {permits: 1}).tryAcquire()).to.equal(undefined);
+    expect(permit.isHeld).to.equal(true);
   });
 });
