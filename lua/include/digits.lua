@@ -3,5 +3,6 @@
 -- number is written in two parts.
 local function digits(number)
   if number < 1e9 then return string.format('%d', number) end
-  return string.format('%d%09d', number / 1e9, number % 1e9)
+  local low = number % 1e9
+  return string.format('%d%09d', (number - low) / 1e9, low)
 end
