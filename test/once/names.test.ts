@@ -22,6 +22,7 @@ describe('`once` under a name', () => {
     JSON.stringify(['token', undefined]),
     'page:/items?cursor=null',
     'report.NaN.pdf',
+    'user_NaN_orders',
     '{[object Promise]}:a',
   ]) {
     it(`that may lack a value, ${name}, runs the function of each caller, one at a time`, async () => {

@@ -44,6 +44,22 @@ describe('after a flush, a waiter', () => {
     });
   }
 
+  it('waits for the holder to be told although its latest requests have failed', async () => {
+    const held = await (await scene.runningProcess()).acquire();
+    let stoppedAt = Infinity;
+    held.signal.addEventListener('abort', () => (stoppedAt = now()));
+    const waiter = await scene.runningProcess();
+    const {grantedAt} = await wait(waiter, writer, 2400);
+    waiter.refusal = new Error('Connection is closed.');
+    await scene.clock.advance(1000);
+    const flushedAt = now();
+
+    await scene.send('FLUSHDB');
+    waiter.refusal = undefined;
+
+    expect(await scene.clock.until(grantedAt)).to.be.within(stoppedAt, flushedAt + 5500);
+  });
+
   it('keeps a newcomer out too', async () => {
     await (await scene.runningProcess()).acquire();
     await wait(await scene.runningProcess(), (locker) => locker.using('a', () => {}));
