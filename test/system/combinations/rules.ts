@@ -26,6 +26,8 @@ export type Rule =
   | 'current'
   /** The end of an `await using` block aborts the signal of its lock. */
   | 'signal'
+  /** A section or a block whose lock was lost throws, whatever its work has caught. */
+  | 'success'
   /** `ifUnavailable` is called only in an outage, and only in place of the work. */
   | 'fallback'
   /** `ifUnavailable` is not called within a second after its server has served the locker. */
