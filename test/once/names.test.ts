@@ -67,13 +67,38 @@ describe('`once` under a name', () => {
     expect(result).to.equal('parsed text');
   });
 
-  it('that may lack a value gets a warning', async () => {
+  it('that may lack a value gets one warning, which says what to do and leaves out the name', async () => {
     using warnings = new Warnings('HOLDFAST_NAME');
     const process = nodes.start({}, nodes.all.slice(0, 1), freshCopy().Locker);
 
-    await process.run((locker) => locker.once('page?cursor=null', () => {}));
+    for (const name of ['ann:undefined', 'bob:undefined', '[object Object]', 'page?cursor=null']) {
+      await process.run((locker) => locker.once(name, () => {}));
+    }
 
-    expect(warnings.messages.join()).to.include('each caller runs its own function');
+    expect(warnings.messages).to.have.lengthOf(1);
+    expect(warnings.messages.join())
+      .to.include('each caller runs its own function')
+      .and.include('use a hash')
+      .and.not.include('ann:');
+  });
+
+  it('that may lack a value does not use up the warning of a lock with such a name', async () => {
+    using warnings = new Warnings('HOLDFAST_NAME');
+    const process = nodes.start({}, nodes.all.slice(0, 1), freshCopy().Locker);
+    await process.run((locker) => locker.once('user:undefined', () => {}));
+
+    await process.run((locker) => locker.using('user:undefined', () => {}));
+
+    expect(warnings.messages.at(-1)).to.include('unrelated callers share one lock');
+  });
+
+  it('that ends with a line break gets a warning', async () => {
+    using warnings = new Warnings('HOLDFAST_NAME');
+    const process = nodes.start({}, nodes.all.slice(0, 1), freshCopy().Locker);
+
+    await process.run((locker) => locker.once('prices\n', () => {}));
+
+    expect(warnings.messages.join()).to.include('ends with a line break');
   });
 
   it('with JSON, or with such a word inside another, keeps its result', async () => {

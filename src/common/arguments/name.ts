@@ -34,9 +34,17 @@ export const mayBeTooLong = (name: string): boolean =>
  * @throws {TypeError | RangeError} unless the name is a string of 1 byte to 1 MiB.
  */
 export function checkName(argument: string, name: unknown): asserts name is string {
-  if (typeof name !== 'string') throw typeError(argument, 'a name', name);
-  if (name === '') throw rangeError(argument, 'a name', name);
-  checkPrefix(argument, name);
+  checkTypeAndLength(argument, name);
+  warnOfMistakes(name);
+}
+
+/**
+ * Checks a name of `once` like {@link checkName}, but leaves the warning of a missing value to
+ * {@link mayShareRun}, because such a name has another effect there.
+ */
+export function checkNameOfOnce(argument: string, name: unknown): asserts name is string {
+  checkTypeAndLength(argument, name);
+  warnOfUntrimmed(name);
 }
 
 /** Checks the beginning of names like {@link checkName}, but accepts an empty string. */
@@ -52,8 +60,7 @@ export function checkPrefix(argument: string, prefix: unknown): asserts prefix i
  * warnings leave out the name, which may be personal data, and so each appears only once.
  */
 export function warnOfMistakes(name: string): void {
-  if (name.endsWith('\r') || name.endsWith('\n')) warnOfInvisible('ends with a line break');
-  if (name.startsWith(BYTE_ORDER_MARK)) warnOfInvisible('begins with a byte order mark');
+  warnOfUntrimmed(name);
   // "null" gets no warning, because a name that is made with `JSON.stringify` has it on purpose.
   if (name.includes('undefined')) warnOfWrongValue('"undefined"');
   if (name.includes('[object ')) warnOfWrongValue('"[object …]"');
@@ -76,12 +83,12 @@ const POSSIBLY_WRONG_VALUE =
 
 /**
  * Whether the callers of `once` with this name may get each other's result. If the name may lack a
- * value, they can be unrelated, and the process gets a warning.
+ * value, they can be unrelated, and the process gets one warning for all such names.
  */
 export function mayShareRun(name: string): boolean {
   if (!POSSIBLY_WRONG_VALUE.test(name)) return true;
   warnOnce(
-    'A name of `once` contains undefined, null, NaN or [object …], which may stand for a missing value. Under such a name, each caller runs its own function, and no result is kept. If the name is right, use a hash of it',
+    'A name of `once` contains undefined, null, NaN or [object …], which may stand for a missing value. Under such a name, each caller runs its own function, and no result is kept. Supply the missing value. If the name is right as it is, use a hash of it',
     'HOLDFAST_NAME',
     TO_SEE_THE_CALL,
   );
@@ -111,6 +118,12 @@ export function areTooLongTogether(names: readonly string[]): boolean {
   );
 }
 
+function checkTypeAndLength(argument: string, name: unknown): asserts name is string {
+  if (typeof name !== 'string') throw typeError(argument, 'a name', name);
+  if (name === '') throw rangeError(argument, 'a name', name);
+  if (mayBeTooLong(name)) checkLength(argument, name);
+}
+
 function checkLength(argument: string, name: string): void {
   // Encoding would copy the whole name, which can have hundreds of megabytes.
   const isFarTooLong = name.length > MAX_NAME_BYTES;
@@ -119,6 +132,11 @@ function checkLength(argument: string, name: string): void {
   throw new RangeError(
     `Expected \`${argument}\` to have at most ${MAX_NAME_BYTES} bytes (1 MiB), got ${length} ${isFarTooLong ? 'characters' : 'bytes'}. Use a hash of the text instead`,
   );
+}
+
+function warnOfUntrimmed(name: string): void {
+  if (name.endsWith('\r') || name.endsWith('\n')) warnOfInvisible('ends with a line break');
+  if (name.startsWith(BYTE_ORDER_MARK)) warnOfInvisible('begins with a byte order mark');
 }
 
 function warnOfInvisible(problem: string): void {
