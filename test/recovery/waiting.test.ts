@@ -72,6 +72,43 @@ describe('calls that wait through a pause', () => {
     for (const ms of times) expect(ms).to.be.within(10_000, 10_600);
   });
 
+  describe('with a timeout that ends just after the pause', () => {
+    /** Restarts Redis, and resolves to a process whose calls wake up as late as they may. */
+    async function pausedProcess(options: LockerOptions, nodeCount = 1): Promise<Process> {
+      const process = await scene.runningProcess({random: () => 0.99, ...options}, nodeCount);
+      for (const node of scene.all) node.restart();
+      return process;
+    }
+
+    for (const [name, call] of Object.entries(CALLS)) {
+      for (const nodeCount of name === 'a permit' ? [1, 3] : [1]) {
+        it(`wake up in time, although a crowd sleeps too: ${name}, on ${nodeCount} nodes`, async () => {
+          const process = await pausedProcess({timeoutMs: 10_100}, nodeCount);
+          const crowd = Promise.allSettled([crowdOf(process)]);
+          let isGranted = false;
+
+          await process.run((locker) => call(locker, () => (isGranted = true)));
+
+          expect(isGranted).to.equal(true);
+          await scene.clock.until(crowd);
+        });
+      }
+    }
+
+    it('get their turn behind a call for the same lock that has more time', async () => {
+      const process = await pausedProcess({});
+      const crowd = crowdOf(process);
+      await scene.clock.advance(9900);
+
+      const outcome = await process.run((locker) =>
+        locker.using('199', {timeoutMs: 200, ifUnavailable: () => 'unlocked'}, () => 'locked'),
+      );
+
+      expect(outcome).to.equal('locked');
+      await scene.clock.until(crowd);
+    });
+  });
+
   it('cause no error reply, at which a client could close its connection', async () => {
     const errors: string[] = [];
     const locker = new Locker({
