@@ -69,6 +69,17 @@ export function newController(): AbortController {
   return controller;
 }
 
+/** Removes all listeners from a signal, including those that Node.js has added. */
+export function removeAbortListeners(signal: AbortSignal): void {
+  try {
+    for (const listener of nodeModule('events')?.getEventListeners(signal, 'abort') ?? []) {
+      signal.removeEventListener('abort', listener);
+    }
+  } catch {
+    // `getEventListeners` refuses the signals of jsdom and happy-dom.
+  }
+}
+
 /**
  * Ends this process as if nobody had handled the signal. Remove all listeners for the signal first.
  */
