@@ -72,14 +72,14 @@ describe('calls that wait through a pause', () => {
     for (const ms of times) expect(ms).to.be.within(10_000, 10_600);
   });
 
-  describe('with a timeout that ends just after the pause', () => {
-    /** Restarts Redis, and resolves to a process whose calls wake up as late as they may. */
-    async function pausedProcess(options: LockerOptions, nodeCount = 1): Promise<Process> {
-      const process = await scene.runningProcess({random: () => 0.99, ...options}, nodeCount);
-      for (const node of scene.all) node.restart();
-      return process;
-    }
+  /** Restarts Redis, and resolves to a process whose calls wake up as late as they may. */
+  async function pausedProcess(options: LockerOptions, nodeCount = 1): Promise<Process> {
+    const process = await scene.runningProcess({random: () => 0.99, ...options}, nodeCount);
+    for (const node of scene.all) node.restart();
+    return process;
+  }
 
+  describe('with a timeout that ends just after the pause', () => {
     for (const [name, call] of Object.entries(CALLS)) {
       for (const nodeCount of name === 'a permit' ? [1, 3] : [1]) {
         it(`wake up in time, although a crowd sleeps too: ${name}, on ${nodeCount} nodes`, async () => {

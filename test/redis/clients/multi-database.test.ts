@@ -14,7 +14,12 @@ import {bindingProxyOf} from './support/binding-proxy.ts';
 
 const twoOf = <Options>(options: Options) => ({databases: [{options}, {options}]});
 
-const KINDS = {
+interface Client {
+  withTypeMapping(mapping: object): object;
+}
+
+// The types refuse these clients already, so the casts below stand for users of JavaScript.
+const KINDS: Record<string, () => {readonly client: Client}> = {
   createMultiDbClient: () => createMultiDbClient(twoOf({})),
   createMultiDbClientPool: () => createMultiDbClientPool(twoOf({})),
   createMultiDbCluster: () => createMultiDbCluster(twoOf({rootNodes: []})),
@@ -29,7 +34,7 @@ describe('a multi-database client of the package redis', () => {
       const {client} = create();
 
       for (const each of [client, client.withTypeMapping({}), bindingProxyOf(client)]) {
-        expect(() => new Locker(each)).to.throw(TypeError, REASON);
+        expect(() => new Locker(each as never)).to.throw(TypeError, REASON);
       }
     });
   }
@@ -40,7 +45,7 @@ describe('a multi-database client of the package redis', () => {
     await client.on('error', () => {}).connect();
     using _ = closing(() => client.destroy());
 
-    expect(await getOrSet(client, 'key', 'value', 1000)).to.equal('value');
-    expect(() => new Locker(client)).to.throw(TypeError, REASON);
+    expect(await getOrSet(client as never, 'key', 'value', 1000)).to.equal('value');
+    expect(() => new Locker(client as never)).to.throw(TypeError, REASON);
   });
 });
