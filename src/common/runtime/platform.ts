@@ -6,6 +6,7 @@ import type * as crypto from 'node:crypto';
 import type * as diagnosticsChannel from 'node:diagnostics_channel';
 import type * as dns from 'node:dns';
 import type {EventEmitter} from 'node:events';
+import type * as inspector from 'node:inspector';
 import type * as os from 'node:os';
 import type * as nodeProcessModule from 'node:process';
 import type * as util from 'node:util';
@@ -17,6 +18,7 @@ interface Modules {
   readonly diagnostics_channel: typeof diagnosticsChannel;
   readonly dns: typeof dns;
   readonly events: typeof EventEmitter;
+  readonly inspector: typeof inspector;
   readonly os: typeof os;
   readonly process: typeof nodeProcessModule;
   readonly util: typeof util;
