@@ -3,7 +3,7 @@
 //
 //   on the instance, the property is    on the copy, it
 //   undefined                           is undefined
-//   an object without data              is an empty object, so that `user.address.city` works
+//   an object without data              is a frozen empty object, so that `user.address.city` works
 //   anything else, or unknown           is lost: reading it throws
 //
 // Only the name of a lost property is stored, because its value may be a password.
@@ -77,27 +77,31 @@ export class GapFinder {
 /** Gives a copy the properties that its JSON lacks, and returns it. */
 export function withGaps(copy: object, {lost, empty = {}}: Gaps): object {
   for (const name of lost) {
-    Object.defineProperty(copy, name, {
-      configurable: true,
-      // `undefined` would pass for an answer.
-      get() {
-        throw new TypeError(
-          `Expected no use of the getter \`${name}\`, because \`once\` returns a copy without its class. Return plain data, or restore the class with \`parse\``,
-        );
-      },
-      set(this: object, value: unknown) {
-        Reflect.defineProperty(this, name, {value, writable: true, enumerable: true});
-      },
+    // `undefined` would pass for an answer.
+    defineGap(copy, name, () => {
+      throw new TypeError(
+        `Expected no use of the getter \`${name}\`, because \`once\` returns a copy without its class. Return plain data, or restore the class with \`parse\``,
+      );
     });
   }
-  // Without this method, an HTTP response with the copy would differ from one with the instance.
-  for (const object of Object.values(empty)) {
-    Object.defineProperty(object, 'toJSON', {value: jsonUnlessEmpty});
+  for (const [name, object] of Object.entries(empty)) {
+    // The copy's JSON would lack a change inside the object.
+    Object.freeze(object);
+    defineGap(copy, name, () => object);
   }
-  return Object.assign(copy, empty);
+  return copy;
 }
 
-function jsonUnlessEmpty(this: object): object | undefined {
-  const fields = {...this};
-  return JSON.stringify(fields) === '{}' ? undefined : fields;
+/**
+ * A gap is not enumerable until the application assigns to it. Otherwise writing the copy back to
+ * the database would erase what the row has there.
+ */
+function defineGap(copy: object, name: string, get: () => unknown): void {
+  Object.defineProperty(copy, name, {
+    configurable: true,
+    get,
+    set(this: object, value: unknown) {
+      Object.defineProperty(this, name, {value, writable: true, enumerable: true});
+    },
+  });
 }

@@ -67,15 +67,26 @@ describe('the result of `once` for a document of Mongoose', () => {
     expect([user.data, user.theme]).to.deep.equal([{}, {}]);
   });
 
-  it('has the JSON of the document, also after a change inside an unset nested path', async () => {
-    const row = modelOf(new Schema({name: String, address})).hydrate({name: 'Ann'});
+  it('has no unset nested path among its keys, so that writing it back erases nothing', async () => {
+    const User = modelOf(new Schema({name: String, address}));
+    const row = User.hydrate({name: 'Ann'});
+    const stored = User.hydrate({name: 'Ann', address: {city: 'Bonn'}});
+
     const copy = await copyOf(row);
-    expect(JSON.stringify(copy)).to.equal(JSON.stringify(row));
 
-    for (const user of [row, copy]) Object(user.address?.geo).lat = 50;
+    expect({...copy}).to.deep.equal(row.toJSON());
+    expect(JSON.stringify(copy.address)).to.equal('{}');
+    expect(stored.set(copy).$getChanges()).to.deep.equal({});
+  });
 
-    expect(JSON.parse(JSON.stringify(copy))).to.deep.equal(row.toJSON());
-    expect(row.toJSON()).to.have.nested.property('address.geo.lat', 50);
+  it('refuses a change inside an unset nested path, which its JSON would lack, but takes a new object', async () => {
+    const copy = await copyOf(modelOf(new Schema({address})).hydrate({}));
+
+    expect(() => (Object(copy.address?.geo).lat = 50)).to.throw(TypeError);
+    expect(() => (Object(copy.address).geo = {lat: 50})).to.throw(TypeError);
+    copy.address = {city: 'Bonn'};
+
+    expect(JSON.stringify(copy)).to.equal('{"address":{"city":"Bonn"}}');
   });
 
   it('can be made a document again', async () => {
