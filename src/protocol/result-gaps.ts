@@ -3,7 +3,7 @@
 //
 //   on the instance, the property is    on the copy, it
 //   undefined                           is undefined
-//   an object without data              is a frozen empty object, so that `user.address.city` works
+//   an object without data              is a read-only empty object, so that `user.address.city` works
 //   anything else, or unknown           is lost: reading it throws
 //
 // Only the name of a lost property is stored, because its value may be a password.
@@ -85,9 +85,15 @@ export function withGaps(copy: object, {lost, empty = {}}: Gaps): object {
     });
   }
   for (const [name, object] of Object.entries(empty)) {
-    // The copy's JSON would lack a change inside the object.
-    Object.freeze(object);
-    defineGap(copy, name, () => object);
+    // The copy's JSON would lack a change inside the object. `Object.freeze` would drop that change
+    // in silence outside of strict mode.
+    const set = (): never => {
+      throw new TypeError(
+        `Expected no change inside \`${name}\`, which is unset in this result of \`once\`. Assign a new object to \`${name}\` instead`,
+      );
+    };
+    const readOnly = new Proxy(object, {set});
+    defineGap(copy, name, () => readOnly);
   }
   return copy;
 }

@@ -83,7 +83,8 @@ describe('the result of `once` for a document of Mongoose', () => {
     const copy = await copyOf(modelOf(new Schema({address})).hydrate({}));
 
     expect(() => (Object(copy.address?.geo).lat = 50)).to.throw(TypeError);
-    expect(() => (Object(copy.address).geo = {lat: 50})).to.throw(TypeError);
+    // Like code outside of strict mode, `Reflect.set` gets no error from a frozen object.
+    expect(() => Reflect.set(Object(copy.address), 'city', 'Bonn')).to.throw('Assign a new object');
     copy.address = {city: 'Bonn'};
 
     expect(JSON.stringify(copy)).to.equal('{"address":{"city":"Bonn"}}');
