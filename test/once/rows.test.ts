@@ -74,7 +74,7 @@ describe('the result of `once` for a document of Mongoose', () => {
 
     const copy = await copyOf(row);
 
-    expect({...copy}).to.deep.equal(row.toJSON());
+    expect(Object.entries(copy)).to.deep.equal(Object.entries(row.toJSON()));
     expect(JSON.stringify(copy.address)).to.equal('{}');
     expect(stored.set(copy).$getChanges()).to.deep.equal({});
   });
