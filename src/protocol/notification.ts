@@ -2,6 +2,7 @@
 //
 //   wake <token>                                         request the lock again
 //   granted <lastFence> <holders> <requestedAt> <token>  the waiter holds the lock already
+//   wake stop <token>                                    a thief asks the holder to stop
 //   revoked <token>                                      the lock was released by force
 //   stolen <token>                                       the lock has a new owner
 //   stored <resource>                                    `once` has stored a result
@@ -19,12 +20,13 @@ export interface Grant {
 }
 
 export type Notification =
-  | {readonly kind: 'wake' | 'revoked' | 'stolen'; readonly token: string}
+  | {readonly kind: 'wake' | 'stop' | 'revoked' | 'stolen'; readonly token: string}
   | {readonly kind: 'granted'; readonly token: string; readonly grant: Grant}
   | {readonly kind: 'stored'; readonly resource: string};
 
 export const channelOf = (processId: string): string => `holdfast:${processId}`;
 
+const STOP = 'wake stop ';
 const GRANTED = /^granted (\d+) (\d+) (\d+) (.*)$/s;
 
 /** Returns undefined for a message that this version does not know. */
@@ -33,6 +35,7 @@ export function parseNotification(message: string): Notification | undefined {
   if (space === -1) return undefined;
   const kind = message.slice(0, space);
   const rest = message.slice(space + 1);
+  if (message.startsWith(STOP)) return {kind: 'stop', token: message.slice(STOP.length)};
   if (kind === 'wake' || kind === 'revoked' || kind === 'stolen') return {kind, token: rest};
   if (kind === 'stored') return {kind, resource: rest};
 

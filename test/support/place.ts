@@ -4,11 +4,14 @@ import {Cluster, Redis} from 'ioredis';
 export interface Place {
   readonly kind: 'nodes' | 'cluster';
   readonly urls: readonly string[];
+  /** Set if the URLs are those of the sentinels of this group, which is the only node. */
+  readonly sentinelGroup?: string;
 }
 
 /** The clients of a locker on these servers. */
-export function connectTo({kind, urls}: Place): (Redis | Cluster)[] {
-  if (kind === 'nodes') return urls.map((url) => new Redis(url));
+export function connectTo({kind, urls, sentinelGroup}: Place): (Redis | Cluster)[] {
   const ports = urls.map((url) => ({host: '127.0.0.1', port: Number(new URL(url).port)}));
+  if (sentinelGroup !== undefined) return [new Redis({name: sentinelGroup, sentinels: ports})];
+  if (kind === 'nodes') return urls.map((url) => new Redis(url));
   return [new Cluster(ports)];
 }

@@ -4,6 +4,7 @@ import {createServer, type IncomingMessage, type Server, type ServerResponse} fr
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {ModelRefusal, type chat} from './chat.ts';
+import type {Conversations} from './conversations.ts';
 import {logRarely} from './log.ts';
 
 const REQUESTS = {limit: 20, windowMs: 60_000};
@@ -15,17 +16,31 @@ export const MAX_REQUEST_MS = 120_000;
 /** A client that asks again at this interval stays within `REQUESTS`. */
 const MAX_QUOTA_RETRY_MS = 5000;
 
-export function createApi(locker: Locker, askModel: typeof chat): Server {
+export function createApi(
+  locker: Locker,
+  conversations: Conversations,
+  askModel: typeof chat,
+): Server {
   const answers = locker.semaphore('answers', {permits: MAX_ANSWERS});
 
   async function answer(
     request: IncomingMessage,
     response: ServerResponse,
-    signal: AbortSignal,
+    gone: AbortSignal,
   ): Promise<unknown> {
     // Put your authentication here. A client could forge this header.
     const user = request.headers['x-user-id'];
     if (!user) return response.writeHead(401).end();
+    const name = request.headers['x-conversation'];
+    const conversation = name && `${String(user)}\n${String(name)}`;
+    if (conversation && request.method === 'GET') {
+      return response.end(JSON.stringify(await conversations.turns(conversation)));
+    }
+    if (conversation && request.url === '/stop') {
+      await conversations.stop(conversation, gone);
+      return response.writeHead(204).end();
+    }
+
     const body = await readBody(request);
     if (body === undefined) return response.writeHead(413).end();
     const prompt = body.toString();
@@ -48,14 +63,16 @@ export function createApi(locker: Locker, askModel: typeof chat): Server {
         sleep(500),
       ]);
 
+    const turn = {prompt, answer: ''};
     let hasBegun = false;
-    async function stream(): Promise<void> {
+    async function stream(signal: AbortSignal): Promise<void> {
       hasBegun = true;
       response.setHeader('Content-Type', 'text/plain; charset=utf-8');
       const used = await askModel(prompt, {
         maxTokens: MAX_ANSWER_TOKENS,
         signal, // not `permit.signal`, which aborts in an outage
         async onText(piece) {
+          turn.answer += piece;
           if (!response.write(piece)) await once(response, 'drain', {signal});
         },
       });
@@ -64,13 +81,25 @@ export function createApi(locker: Locker, askModel: typeof chat): Server {
     }
 
     // 3. A permit for the stream, or none while Redis is down.
-    try {
+    function streamWithPermit(signal: AbortSignal): Promise<void> {
+      const work = () => stream(signal);
       // `maxHoldMs` frees the permit even if `askModel` hangs and ignores `signal`.
-      const options = {timeoutMs: 5000, maxHoldMs: MAX_REQUEST_MS, signal, ifUnavailable: stream};
-      return await answers.using(options, stream);
+      const options = {timeoutMs: 5000, maxHoldMs: MAX_REQUEST_MS, signal, ifUnavailable: work};
+      return answers.using(options, work);
+    }
+
+    // 4. In a conversation, a new message cancels the running answer.
+    try {
+      if (!conversation) return await streamWithPermit(gone);
+      await conversations.add(conversation, turn, gone, (cancel) =>
+        streamWithPermit(AbortSignal.any([gone, cancel])),
+      );
+      return response.end();
     } catch (error) {
-      if (!hasBegun || error instanceof ModelRefusal) await settle(0);
+      if (error instanceof ModelRefusal) await settle(0);
       throw error;
+    } finally {
+      if (!hasBegun) await settle(0);
     }
   }
 

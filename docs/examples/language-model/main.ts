@@ -4,6 +4,7 @@ import {once} from 'node:events';
 
 import {createApi, MAX_REQUEST_MS} from './api.ts';
 import {chat} from './chat.ts';
+import {Conversations} from './conversations.ts';
 import {logRarely} from './log.ts';
 import {standInChat} from './stand-in-model.ts';
 import {IDLE_MS, prepareStop} from './stop-server.ts';
@@ -12,8 +13,10 @@ const redis = new Redis(process.env.REDIS_URL ?? 'redis://localhost:6379');
 redis.on('error', (error) => logRarely('Redis', error));
 const locker = new Locker(redis);
 
+const conversations = new Conversations(locker, redis);
+
 const port = Number(process.env.PORT ?? 3000);
-const server = createApi(locker, process.env.MODEL_URL ? chat : standInChat);
+const server = createApi(locker, conversations, process.env.MODEL_URL ? chat : standInChat);
 const stopServer = prepareStop(server);
 await once(server.listen(port), 'listening');
 console.log(`listening on port ${port}`);

@@ -4,12 +4,15 @@
 --   script   yes                              no
 --   acquire  the last fencing token           minus the milliseconds to wait, from `heldReply`
 --   release  NOBODY_WAITS, GRANTED, NOTIFIED  NOT_OWNED, STOLEN
---   others   DONE                             NOT_OWNED, STOLEN
+--   others   DONE, WANTED                     NOT_OWNED, STOLEN
 --
 -- @include protocol/token
 local DONE = 1
 local NOT_OWNED = 0
 local STOLEN = -1
+
+-- A yes that also tells a holder that a thief waits for its lock.
+local WANTED = 2
 
 -- What has become of a released lock: nobody waits for it, the next waiter was granted it, or
 -- waiters were only notified.

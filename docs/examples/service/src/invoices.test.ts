@@ -60,7 +60,7 @@ test('a reminder waits for a running payment', async () => {
 
 test('a payment stops when its lock is lost', async () => {
   const invoices = newProcess(async (_invoice, signal) => {
-    await newLocker().steal('invoice:42');
+    await newLocker().steal('invoice:42', {graceMs: 0});
     await sleep(10_000, undefined, {signal});
   });
 
