@@ -22,6 +22,11 @@ const CHECKS = [
   fails('wait-queue', 'a waiter is granted a lock that is held', 'GRANT_WHILE_HELD'),
   fails('wait-queue', '`granted` is published for a lock that is not set', 'GRANTED_BEFORE_COUNT'),
   fails('wait-queue', 'an extension shortens the life of a lock', 'SHORTEN'),
+  slow(
+    holds('wait-queue', 'a thief forces out only the holder that has had its time', 'THIEF TTL=2'),
+  ),
+  fails('wait-queue', 'a thief forces out whoever holds the lock', 'THIEF FORCE_ANY_OWNER'),
+  fails('wait-queue', 'a thief that has left still forces', 'THIEF FORCE_WITHOUT_PLACE'),
   holds('wait-queue', 'a waiter gets the lock when all others crash', 'CRASH'),
   fails('wait-queue', 'a waiter does not pass a free lock on', 'CRASH KEEP_FREE LIMIT=30'),
   fails('wait-queue', 'a silent waiter is granted the full TTL', 'CRASH GRANT_TO_SILENT'),

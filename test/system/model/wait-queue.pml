@@ -13,14 +13,20 @@
  * may count a subscriber that receives nothing, and may count none although the message arrives. A waiter for which the node
  * has counted none is passed over.
  *
+ * With THIEF, the first client also runs ask-to-stop.lua. Its request to force out the owner that it has asked is executed at any
+ * later time, more than once, or never.
+ *
  * Claims:
- *   - at most one client relies on having the lock;
+ *   - at most one client relies on having the lock, where a client that is forced out no longer counts;
+ *   - with THIEF: a client is forced out only GRACE ticks after it was first asked, and not after the thief has left the queue;
  *   - with CRASH: when all clients but one crash, and all notifications are lost, that one acquires the lock within LIMIT ticks.
  *
  * Each of the other options breaks one rule.
  */
 #define CLIENTS 3
+#ifndef TTL
 #define TTL 3
+#endif
 #ifndef GRANT_TTL
 #define GRANT_TTL 2 /* of a short grant; 250 ms in the library */
 #endif
@@ -28,6 +34,8 @@
 #ifndef LIMIT
 #define LIMIT 6
 #endif
+
+#define GRACE 1
 
 #ifdef DRIFT
 #define MARGIN 1    /* The clock of the node may be ahead by one tick at the end of a lease. */
@@ -58,6 +66,10 @@ byte notified[CLIENTS]; /* the same, when a notification of the grant is on its 
 bool isFresh[CLIENTS];  /* the node has executed a request of it in this tick */
 bool isCrashed;         /* all clients but the first */
 byte waited, due;       /* how long the first client has waited since then, and when it sends its next request */
+byte asked;             /* the owner that the thief has asked last */
+byte askedFor;          /* for how long */
+byte overdue;           /* the owner in its last request to force somebody out */
+bool hasWithdrawn;      /* the last thing that the node has heard of the thief is its release */
 hidden byte i, holders;
 
 /* prolong.lua */
@@ -205,6 +217,7 @@ end:
   :: atomic { state[me] != IDLE ->
       isOwner = (owner == me + 1);
       acquireQueued(me);
+      hasWithdrawn = hasWithdrawn && me != 0;
       if
       :: owner == me + 1 && sent[me] > 0 && (state[me] == WAITS || isOwner) -> granted[me] = true
       :: skip
@@ -237,9 +250,44 @@ end:
       if
       :: owner == me + 1 -> owner = 0; expiry = 0; printf("client %d releases the lock\n", me); passOn()
       :: else -> queued[me] = false
-      fi
+      fi;
+#ifdef THIEF
+      hasWithdrawn = hasWithdrawn || (me == 0 && !queued[0])
+#endif
     }
   :: atomic { queued[me] -> queued[me] = false }
+  od
+}
+
+#ifdef FORCE_ANY_OWNER
+#define IS_NAMED (overdue > 0)
+#else
+#define IS_NAMED (overdue == owner)
+#endif
+
+#ifdef FORCE_WITHOUT_PLACE
+#define HAS_PLACE true
+#else
+#define HAS_PLACE queued[0]
+#endif
+
+proctype Thief() {
+end:
+  do
+  :: atomic { state[0] == WAITS && queued[0] && owner > 1 && owner != asked && owner != overdue ->
+      asked = owner;
+      askedFor = 0;
+      printf("the thief asks client %d to stop\n", owner - 1)
+    }
+  :: atomic { state[0] == WAITS && asked > 0 && askedFor >= GRACE -> overdue = asked; asked = 0; askedFor = 0 }
+  :: atomic { owner > 1 && HAS_PLACE && IS_NAMED ->
+      printf("client %d is forced out\n", owner - 1);
+      assert(overdue == owner && !hasWithdrawn);
+      leave(owner - 1);
+      owner = 0;
+      expiry = 0;
+      passOn()
+    }
   od
 }
 
@@ -250,6 +298,7 @@ end:
       printf("a tick passes\n");
       expiry = (expiry > 0 -> expiry - 1 : 0);
       owner = (expiry > 0 -> owner : 0);
+      askedFor = (asked > 0 && askedFor < GRACE -> askedFor + 1 : askedFor);
       for (i : 0 .. CLIENTS - 1) {
         sent[i] = (sent[i] > 0 -> sent[i] - 1 : 0);
         granted[i] = granted[i] && sent[i] > 0;
@@ -293,6 +342,9 @@ init {
   atomic {
     for (i : 0 .. CLIENTS - 1) { run Client(i) }
     run Time();
+#ifdef THIEF
+    run Thief();
+#endif
 #ifdef CRASH
     run Crash()
 #endif
