@@ -20,5 +20,5 @@ if not ticket then return {STOLEN} end
 local served = math.min(ticket, justAhead)
 serveTicket(thieves, served)
 
-local isWanted = nextThief and (ticketOf(thieves, nextThief) or nextArrival) >= served
+local isWanted = nextThief and (scoreOf(thieves, nextThief) or nextArrival) >= served
 return {isWanted and WANTED or DONE}

@@ -2,7 +2,7 @@
 // give a lock two holders, or skip a recovery pause. This file has what a thief does besides waiting:
 //
 //   each time it renews its place   It asks the holder to stop, because a notification can be lost.
-//   `graceMs` after the first time  It forces that holder out. The next holder has its own `graceMs`.
+//                                   The same script forces out a holder that has had `graceMs`.
 //   when it has got the lock        It finds out whether the next thief is waiting already.
 //
 // A thief that was silent can find that a newer thief has had its turn meanwhile. It then throws,
@@ -42,8 +42,6 @@ export class Thief implements WaitingThief {
   readonly #lockKey: string;
   /** The token in the wait queue. On several nodes, the lock gets another one. */
   #token = '';
-  /** When the grace period ends, for each owner that the nodes have named last. */
-  #graceEnds = new Map<string, number>();
 
   constructor(options: ThiefOptions) {
     this.#options = options;
@@ -76,22 +74,15 @@ export class Thief implements WaitingThief {
   async askToStop(ended: Question['closing']): Promise<number | undefined> {
     const {quorum, retries, graceMs} = this.#options;
     const key = this.#lockKey;
-    const sentAt = quorum.clock.now();
-    const overdue = [...this.#graceEnds].filter(([, at]) => at <= sentAt).map(([owner]) => owner);
     const answers = await this.#ask({
       script: askToStop,
       keys: [key, queueKey(key), readersKey(key), fenceKey(key), thievesKey(key)],
-      args: [this.#token, ...overdue],
+      args: [this.#token, graceMs === Infinity ? '' : String(graceMs)],
       timeoutMs: retries.askOnceMs,
       closing: ended,
     });
     if (countOf(answers, isYes) < quorum.needed) return undefined;
-
-    const now = quorum.clock.now();
-    const owners = answers.map(([, owner]) => owner).filter((owner) => typeof owner === 'string');
-    const endOf = (owner: string): number => this.#graceEnds.get(owner) ?? now + graceMs;
-    this.#graceEnds = new Map(owners.map((owner) => [owner, endOf(owner)]));
-    return Math.max(0, Math.min(...this.#graceEnds.values()) - now);
+    return Math.min(...answers.map(([, graceLeftMs = Infinity]) => Number(graceLeftMs)));
   }
 
   /** If Redis does not reply in time, the thief keeps the lock: only the order is in doubt. */

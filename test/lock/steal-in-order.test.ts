@@ -12,6 +12,7 @@ import {LeaderElection} from '../../src/election/index.ts';
 import {Dice} from '../support/dice.ts';
 import {MemoryNodes, type Process} from '../support/memory-nodes.ts';
 import {rejectionOf} from '../support/rejection.ts';
+import {skipInSample} from '../support/sweeps.ts';
 import {Warnings} from '../support/warning.ts';
 
 /** Resolves when the signal aborts, or after `ms`, to whether it has aborted. */
@@ -124,6 +125,51 @@ for (const [layout, count] of Object.entries({'one node': 1, 'three nodes': 3}))
         expect([losses, old.isHeld]).to.deep.equal([[true], false]);
       });
 
+      it('has its grace period only once, although each thief gives up and tries again', async () => {
+        await hold();
+        const askedAt = now();
+        const impatient = async (): Promise<Lock | undefined> => {
+          const cancel = new AbortController();
+          void thief.machine.sleep(700).then(() => cancel.abort());
+          return steal({graceMs: 2000, signal: cancel.signal}).catch(() => undefined);
+        };
+
+        const locks = [];
+        for (let tries = 0; tries < 3; tries += 1) locks.push(await nodes.clock.until(impatient()));
+
+        expect(locks.map((lock) => lock?.isHeld)).to.deep.equal([undefined, undefined, true]);
+        expect(now() - askedAt).to.be.within(2000, 2100);
+      });
+
+      it('has a grace period that is longer than a minute', async function () {
+        skipInSample(this);
+        await hold({ttlMs: 60_000});
+        const askedAt = now();
+        const stealing = steal({graceMs: 63_000});
+        await advance(61_000);
+        steal({graceMs: Infinity}, start()).catch(() => {});
+
+        await nodes.clock.until(stealing);
+
+        expect(now() - askedAt).to.be.within(63_000, 63_100);
+      });
+
+      it('has a grace period of its own if it is a reader that came while the thief was frozen', async () => {
+        const first = await hold({mode: 'shared'});
+        const stealing = steal({graceMs: 1000});
+        await advance(100);
+        thief.machine.freeze();
+        await advance(1500);
+        await holder.run(() => first.release());
+        await hold({mode: 'shared'});
+        const thawedAt = now();
+
+        thief.machine.thaw();
+
+        await nodes.clock.until(stealing);
+        expect(now() - thawedAt).to.be.within(1000, 1100);
+      });
+
       it('has 10 s by default', async () => {
         await hold();
         const askedAt = now();
@@ -216,6 +262,22 @@ for (const [layout, count] of Object.entries({'one node': 1, 'three nodes': 3}))
           expect(outcome).to.equal(true);
         });
       }
+
+      it('saves in inner sections that begin after the request', async () => {
+        const step = (text: string) =>
+          holder.locker.using('a', {reentrant: true}, () => history.push(text));
+
+        const outcome = await robbed(() =>
+          holder.locker.using('a', {reentrant: true}, async (lock) => {
+            await stopped(holder, lock, 5000);
+            await step('first step');
+            await step('second step');
+          }),
+        );
+
+        expect(isTheft(outcome)).to.equal(true);
+        expect(history).to.deep.equal(['first step', 'second step', 'thief', 'whole']);
+      });
 
       it('ends its term in order if it is a leader, and leads again', async () => {
         using warnings = new Warnings('HOLDFAST_TERM');

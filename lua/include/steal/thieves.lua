@@ -1,44 +1,50 @@
--- The thieves of a lock, in a sorted set beside it. A thief that is silent for a second loses its
--- place in the wait queue, and must not stop a newer thief when it comes back. So this set
--- remembers when each thief first came, as its ticket, and which ticket has last had its turn:
+-- What the thieves of a lock remember, in a sorted set beside it. All times are written like the
+-- arrival of a thief (see protocol/entry.lua).
 --
---   member                         score
---   Zk3v-9Qa_x1B0s1f.mjl8x2k0      798220654123456    the arrival of the thief's first entry
---   pQ7m_c2Rr-a90s5.mjl8x3b7       798220655000000
---   <served                        798220655000000    thieves with a lower ticket are overtaken
+--   member                          score
+--   <asked Hh2b-0Lm_k7Q4.mjl8wzq1   -798220654123999   minus the time when a holder was first asked
+--   Zk3v-9Qa_x1B0s1f.mjl8x2k0       798220654123456    a thief's ticket, which is its first arrival
+--   pQ7m_c2Rr-a90s5.mjl8x3b7        798220655000000
+--   <served                         798220655000000    thieves with a lower ticket are overtaken
 --
--- The set only keeps the order. If it is lost or foreign, or Redis is full, each thief counts as
--- new.
+-- The first kind gives a holder one grace period, however many thieves come and give up. The
+-- tickets keep the order: a thief that is silent for a second loses its place in the wait queue,
+-- and must not stop a newer thief when it comes back.
+--
+-- If the set is lost or foreign, or Redis is full, each thief counts as new.
 --
 -- @include digits is-error server-ms protocol/entry protocol/token
-local SERVED = '<served'
+local ASKED, SERVED = '<asked ', '<served'
 
--- For this long, a ticket is remembered.
+-- For this long, a ticket is remembered, and the set outlives its last use.
 local THIEVES_TTL_MS = 60000
+
+local function ticketOfNow() return tonumber(thiefArrivalAt(serverUs())) end
 
 local function isOurThieves(thieves)
   local members = redis.pcall('ZRANGE', thieves, '0', '0')
   if members.err then return false end
-  return not members[1] or members[1] == SERVED or beginsWithToken(members[1])
+  local first = members[1]
+  return not first or first == SERVED or string.find(first, ASKED) == 1 or beginsWithToken(first)
 end
 
--- Returns the ticket of a thief, or of SERVED; nil if there is none.
-local function ticketOf(thieves, member)
+-- Returns nil if the member is not in the set.
+local function scoreOf(thieves, member)
   local score = redis.pcall('ZSCORE', thieves, member)
   return not isError(score) and tonumber(score or '') or nil
 end
 
 local function raiseTicket(thieves, member, ticket)
   if not isOurThieves(thieves) then return end
-  local oldest = thiefArrivalAt(serverUs() - THIEVES_TTL_MS * 1000)
-  redis.call('ZREMRANGEBYSCORE', thieves, '-inf', oldest)
+  local oldest = ticketOfNow() - THIEVES_TTL_MS * 1000
+  redis.call('ZREMRANGEBYSCORE', thieves, '0', digits(oldest))
   redis.pcall('ZADD', thieves, 'GT', digits(ticket), member)
   redis.call('PEXPIRE', thieves, THIEVES_TTL_MS)
 end
 
 -- Returns the ticket of a thief, or nil if the thief is overtaken. A new thief gets `arrival`.
 local function takeTicket(thieves, thief, arrival)
-  local ticket, served = ticketOf(thieves, thief), ticketOf(thieves, SERVED) or 0
+  local ticket, served = scoreOf(thieves, thief), scoreOf(thieves, SERVED) or 0
   if ticket then return ticket >= served and ticket or nil end
   -- A new thief is never overtaken, even if the server's clock was set back.
   ticket = math.max(arrival, served)
@@ -46,7 +52,22 @@ local function takeTicket(thieves, thief, arrival)
   return ticket
 end
 
--- Notes that it is the turn of a ticket, which overtakes all thieves with a lower one.
-local function serveTicket(thieves, ticket) raiseTicket(thieves, SERVED, ticket) end
+-- Notes that it is the turn of a ticket. That overtakes all thieves with a lower ticket, and the
+-- holders that were asked before are gone.
+local function serveTicket(thieves, ticket)
+  raiseTicket(thieves, SERVED, ticket)
+  if isOurThieves(thieves) then redis.call('ZREMRANGEBYSCORE', thieves, '-inf', '0') end
+end
 
-local function ticketOfNow() return tonumber(thiefArrivalAt(serverUs())) end
+-- Notes that holders are asked to stop. Returns for each when it was first asked, or else `ticket`
+-- if that cannot be stored.
+local function noteAsked(thieves, holders, ticket)
+  local isOurs, times = isOurThieves(thieves), {}
+  for i, holder in ipairs(holders) do
+    local member = ASKED .. holder
+    if isOurs then redis.pcall('ZADD', thieves, 'NX', '-' .. digits(ticketOfNow()), member) end
+    times[i] = -(scoreOf(thieves, member) or -ticket)
+  end
+  if isOurs then redis.call('PEXPIRE', thieves, THIEVES_TTL_MS) end
+  return times
+end

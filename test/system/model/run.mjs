@@ -25,7 +25,7 @@ const CHECKS = [
   slow(
     holds('wait-queue', 'a thief forces out only the holder that has had its time', 'THIEF TTL=2'),
   ),
-  fails('wait-queue', 'a thief forces out whoever holds the lock', 'THIEF FORCE_ANY_OWNER'),
+  fails('wait-queue', 'the next holder gets no grace period of its own', 'THIEF ONE_GRACE_FOR_ALL'),
   fails('wait-queue', 'a thief that has left still forces', 'THIEF FORCE_WITHOUT_PLACE'),
   holds('wait-queue', 'a waiter gets the lock when all others crash', 'CRASH'),
   fails('wait-queue', 'a waiter does not pass a free lock on', 'CRASH KEEP_FREE LIMIT=30'),

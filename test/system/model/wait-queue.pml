@@ -13,8 +13,7 @@
  * may count a subscriber that receives nothing, and may count none although the message arrives. A waiter for which the node
  * has counted none is passed over.
  *
- * With THIEF, the first client also runs ask-to-stop.lua. Its request to force out the owner that it has asked is executed at any
- * later time, more than once, or never.
+ * With THIEF, the first client also runs ask-to-stop.lua. That request too is executed at any later time, more than once, or never.
  *
  * Claims:
  *   - at most one client relies on having the lock, where a client that is forced out no longer counts;
@@ -66,9 +65,8 @@ byte notified[CLIENTS]; /* the same, when a notification of the grant is on its 
 bool isFresh[CLIENTS];  /* the node has executed a request of it in this tick */
 bool isCrashed;         /* all clients but the first */
 byte waited, due;       /* how long the first client has waited since then, and when it sends its next request */
-byte asked;             /* the owner that the thief has asked last */
+byte asked;             /* the owner that the node remembers as asked */
 byte askedFor;          /* for how long */
-byte overdue;           /* the owner in its last request to force somebody out */
 bool hasWithdrawn;      /* the last thing that the node has heard of the thief is its release */
 hidden byte i, holders;
 
@@ -259,10 +257,10 @@ end:
   od
 }
 
-#ifdef FORCE_ANY_OWNER
-#define IS_NAMED (overdue > 0)
+#ifdef ONE_GRACE_FOR_ALL
+#define IS_NEW (asked == 0)
 #else
-#define IS_NAMED (overdue == owner)
+#define IS_NEW (asked != owner)
 #endif
 
 #ifdef FORCE_WITHOUT_PLACE
@@ -274,15 +272,14 @@ end:
 proctype Thief() {
 end:
   do
-  :: atomic { state[0] == WAITS && queued[0] && owner > 1 && owner != asked && owner != overdue ->
+  :: atomic { owner > 1 && HAS_PLACE && IS_NEW ->
       asked = owner;
       askedFor = 0;
       printf("the thief asks client %d to stop\n", owner - 1)
     }
-  :: atomic { state[0] == WAITS && asked > 0 && askedFor >= GRACE -> overdue = asked; asked = 0; askedFor = 0 }
-  :: atomic { owner > 1 && HAS_PLACE && IS_NAMED ->
+  :: atomic { owner > 1 && HAS_PLACE && !IS_NEW && askedFor >= GRACE ->
       printf("client %d is forced out\n", owner - 1);
-      assert(overdue == owner && !hasWithdrawn);
+      assert(asked == owner && !hasWithdrawn);
       leave(owner - 1);
       owner = 0;
       expiry = 0;
