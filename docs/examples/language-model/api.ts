@@ -50,7 +50,7 @@ export function createApi(
     if (call?.allowed === false) return refuse(response, call.retryAfterMs);
 
     // 2. The user's quota of model tokens, which first counts an estimate.
-    const estimate = Math.ceil(body.length / 4) + MAX_ANSWER_TOKENS;
+    const estimate = tokensIn(prompt) + MAX_ANSWER_TOKENS;
     const quota = await tryStart(locker.rateLimit(`tokens:${String(user)}`, TOKENS), estimate);
     if (quota?.allowed === false) {
       // `retryAfterMs` assumes that the estimates of running answers stay, but most will shrink.
@@ -77,7 +77,8 @@ export function createApi(
         },
       });
       await settle(used ?? estimate);
-      response.end();
+      // In a conversation, the client sees the end only when the answer is saved.
+      if (!conversation) response.end();
     }
 
     // 3. A permit for the stream, or none while Redis is down.
@@ -89,11 +90,19 @@ export function createApi(
     }
 
     // 4. In a conversation, a new message cancels the running answer.
+    async function streamUntilCancelled(cancel: AbortSignal): Promise<void> {
+      try {
+        await streamWithPermit(AbortSignal.any([gone, cancel]));
+      } catch (error) {
+        // The model does not say what a cancelled answer has cost.
+        if (cancel.aborted && hasBegun) await settle(tokensIn(prompt + turn.answer));
+        throw error;
+      }
+    }
+
     try {
-      if (!conversation) return await streamWithPermit(gone);
-      await conversations.add(conversation, turn, gone, (cancel) =>
-        streamWithPermit(AbortSignal.any([gone, cancel])),
-      );
+      if (conversation) await conversations.add(conversation, turn, gone, streamUntilCancelled);
+      else await streamWithPermit(gone);
       return response.end();
     } catch (error) {
       if (error instanceof ModelRefusal) await settle(0);
@@ -121,6 +130,9 @@ export function createApi(
     });
   });
 }
+
+/** A rough count of the model tokens in a text. */
+const tokensIn = (text: string): number => Math.ceil(Buffer.byteLength(text) / 4);
 
 /** Returns undefined if the body is too long. */
 async function readBody(request: IncomingMessage): Promise<Buffer | undefined> {

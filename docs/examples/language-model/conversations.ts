@@ -1,5 +1,5 @@
 // Conversations in which the newest message wins, whichever process it reaches.
-import {LockLostError, type Locker} from 'holdfast';
+import type {Locker} from 'holdfast';
 import type {Redis} from 'ioredis';
 
 export interface Turn {
@@ -21,7 +21,7 @@ export class Conversations {
 
   /**
    * Cancels the running answer, and waits until that is saved. Then calls `answer`, which has to fill
-   * `turn`, and to stop when `cancel` aborts. `gone` only ends the wait.
+   * `turn`, and to stop when `cancel` aborts. `gone` aborts when the client has left.
    */
   async add(
     id: string,
@@ -29,31 +29,25 @@ export class Conversations {
     gone: AbortSignal,
     answer: (cancel: AbortSignal) => Promise<unknown>,
   ): Promise<void> {
+    const lock = await this.#locker.steal(keyOf(id), {signal: gone});
     try {
-      await using lock = await this.#locker.steal(keyOf(id), {signal: gone});
-      try {
-        await answer(lock.signal);
-      } finally {
-        // A cancelled answer still has its lock, so the next answer finds it saved.
-        await lock.guard.run([
-          ['RPUSH', keyOf(id), JSON.stringify(turn)],
-          ['PEXPIRE', keyOf(id), KEEP_MS],
-        ]);
-      }
-    } catch (error) {
-      if (!LockLostError.find(error)?.isStolen) throw error;
+      await answer(lock.signal).catch((error: unknown) => {
+        if (!lock.signal.aborted && !gone.aborted) throw error;
+      });
+      // A cancelled answer still has its lock, so the next answer finds it saved.
+      await lock.guard.run([
+        ['RPUSH', keyOf(id), JSON.stringify(turn)],
+        ['PEXPIRE', keyOf(id), KEEP_MS],
+      ]);
+    } finally {
+      await lock.release();
     }
   }
 
   /** The Stop button. Resolves when the running answer has ended and is saved. */
   async stop(id: string, gone: AbortSignal): Promise<void> {
-    try {
-      const lock = await this.#locker.steal(keyOf(id), {signal: gone});
-      await lock.release();
-    } catch (error) {
-      // A newer message has stopped that answer already.
-      if (!LockLostError.find(error)?.isStolen) throw error;
-    }
+    const lock = await this.#locker.steal(keyOf(id), {signal: gone});
+    await lock.release();
   }
 
   async turns(id: string): Promise<Turn[]> {
