@@ -1,8 +1,9 @@
 import {expect} from 'chai';
-import type {Lock, Locker} from '../../src/index.ts';
+import {LockTimeoutError, type Lock, type Locker} from '../../src/index.ts';
 import {LeaderElection} from '../../src/election/index.ts';
 
 import type {Process} from '../support/memory-nodes.ts';
+import {rejectionOf} from '../support/rejection.ts';
 import {Scene} from './support/takeovers.ts';
 
 type Take = (locker: Locker) => Promise<Pick<Lock, 'signal'> | void>;
@@ -59,6 +60,29 @@ describe('after a flush, a waiter', () => {
 
     expect(await scene.clock.until(grantedAt)).to.be.within(stoppedAt, flushedAt + 5500);
   });
+
+  const WAITS: Readonly<Record<string, (locker: Locker, timeoutMs: number) => Promise<unknown>>> = {
+    'a lock': (locker, timeoutMs) => locker.acquire('a', {timeoutMs}),
+    'a permit': (locker, timeoutMs) =>
+      locker.semaphore('a', {permits: 2}).acquire({permits: 2, timeoutMs}),
+  };
+
+  for (const [title, take] of Object.entries(WAITS)) {
+    it(`whose time for ${title} ends meanwhile is told of the flush, and of no holder`, async () => {
+      await (await scene.runningProcess()).run((locker) => take(locker, 2000));
+      const {machine, locker} = await scene.runningProcess();
+      const failing = rejectionOf(machine.run(() => take(locker, 2000)));
+      await scene.clock.advance(500);
+
+      await scene.send('FLUSHDB');
+
+      const error = await scene.clock.until(failing);
+      expect(error).to.be.an.instanceOf(LockTimeoutError);
+      expect(String(error))
+        .to.match(/held by nobody, because Redis was flushed\. .*`recoveryPauseMs: 0`/)
+        .and.not.include('takes so long');
+    });
+  }
 
   it('keeps a newcomer out too', async () => {
     await (await scene.runningProcess()).acquire();
