@@ -7,7 +7,7 @@
 -- KEYS[4]  its fencing counter
 -- KEYS[5]  its thieves
 -- ARGV[1]  the token of the thief in the wait queue
--- ARGV[2]  graceMs: how long a holder has from when any thief has first asked it; "" for no limit
+-- ARGV[2]  graceMs: for how long thieves ask a holder before it is forced out; "" for no limit
 -- Returns  {DONE, the milliseconds until the next grace period ends}, or {DONE} if none will;
 --          {STOLEN} if a newer thief has had its turn; or {NOT_OWNED} if the thief has no place
 --
@@ -22,8 +22,8 @@ if not ticket then return {STOLEN} end
 
 local owner = redis.call('GET', lock)
 local holders, overdue, soonestMs = holdersOf(readers, owner), {}, math.huge
-for i, askedAt in ipairs(noteAsked(thieves, holders, ticket)) do
-  local leftMs = graceMs - (ticketOfNow() - askedAt) / 1000
+for i, graceStart in ipairs(noteAsked(thieves, holders, ticket)) do
+  local leftMs = graceMs - (ticketOfNow() - graceStart) / 1000
   if leftMs <= 0 then
     overdue[#overdue + 1] = holders[i]
   else

@@ -141,6 +141,21 @@ for (const [layout, count] of Object.entries({'one node': 1, 'three nodes': 3}))
         expect(now() - askedAt).to.be.within(2000, 2100);
       });
 
+      it('loses none of its grace period while no thief waits', async () => {
+        await hold();
+        const cancel = new AbortController();
+        const cancelled = rejectionOf(steal({graceMs: 2000, signal: cancel.signal}));
+        await advance(50);
+        cancel.abort();
+        await nodes.clock.until(cancelled);
+        await advance(3000);
+        const askedAt = now();
+
+        await nodes.clock.until(steal({graceMs: 2000}));
+
+        expect(now() - askedAt).to.be.within(1900, 2100);
+      });
+
       it('has a grace period that is longer than a minute', async function () {
         skipInSample(this);
         await hold({ttlMs: 60_000});
@@ -277,6 +292,21 @@ for (const [layout, count] of Object.entries({'one node': 1, 'three nodes': 3}))
 
         expect(isTheft(outcome)).to.equal(true);
         expect(history).to.deep.equal(['first step', 'second step', 'thief', 'whole']);
+      });
+
+      it('throws from an inner section that begins after the request, and reads the signal', async () => {
+        const outcome = await robbed(() =>
+          holder.locker.using('a', {reentrant: true}, async (lock) => {
+            await stopped(holder, lock, 5000);
+            await holder.locker.using('a', {reentrant: true}, ({signal}) => {
+              if (!signal.aborted) history.push('rows');
+            });
+            history.push('marked as done');
+          }),
+        );
+
+        expect(isTheft(outcome)).to.equal(true);
+        expect(history).to.deep.equal(['thief', 'whole']);
       });
 
       it('ends its term in order if it is a leader, and leads again', async () => {

@@ -27,7 +27,8 @@ end
 
 -- Adds a waiter to the end of a wait queue, or a thief behind the other thieves. If the waiter is
 -- there already, renews its entry, and the waiter keeps its place. On a full server, a waiter
--- behind a holder does without a place. Returns whether the waiter has a place.
+-- behind a holder does without a place, but a thief could not ask the holder to stop without one.
+-- Returns whether the waiter has a place.
 local function enqueue(queue, token, wish, isHeld)
   local known = redis.pcall('HGET', queue, token)
   if isWrongType(known) or not (known or mayJoinQueue(queue)) then return false end
@@ -37,7 +38,7 @@ local function enqueue(queue, token, wish, isHeld)
   local arrival = known and arrivalIn(known) or newArrival(queue, token)
   local entry = entryOf(arrival, serverMs() + ENTRY_TTL_MS, wish)
   local added = redis.pcall('HSET', queue, token, entry)
-  if isHeld and isFull(added) then return false end
+  if isHeld and isFull(added) and not waitsAsThief(token) then return false end
   if isError(added) then redis.call('HSET', queue, token, entry) end
   redis.call('PEXPIRE', queue, QUEUE_TTL_MS)
   if not known then addToOpenIndex(queue, token, entry) end

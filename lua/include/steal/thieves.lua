@@ -2,19 +2,22 @@
 -- arrival of a thief (see protocol/entry.lua).
 --
 --   member                          score
---   <asked Hh2b-0Lm_k7Q4.mjl8wzq1   -798220654123999   minus the time when a holder was first asked
+--   <asked Hh2b-0Lm_k7Q4.mjl8wzq1   -798220654123999   minus the start of a holder's grace period
 --   Zk3v-9Qa_x1B0s1f.mjl8x2k0       798220654123456    a thief's ticket, which is its first arrival
 --   pQ7m_c2Rr-a90s5.mjl8x3b7        798220655000000
 --   <served                         798220655000000    thieves with a lower ticket are overtaken
+--   <asked                          798220655300000    when any thief has last asked
 --
--- The first kind gives a holder one grace period, however many thieves come and give up. The
--- tickets keep the order: a thief that is silent for a second loses its place in the wait queue,
--- and must not stop a newer thief when it comes back.
+-- A holder has one grace period, however many thieves come and give up. It runs only while a thief
+-- waits, because a holder can miss the request of a thief that has left.
+--
+-- The tickets keep the order: a thief that is silent for a second loses its place in the wait
+-- queue, and must not stop a newer thief when it comes back.
 --
 -- If the set is lost or foreign, or Redis is full, each thief counts as new.
 --
 -- @include digits is-error server-ms protocol/entry protocol/token
-local ASKED, SERVED = '<asked ', '<served'
+local ASKED, SERVED = '<asked', '<served'
 
 -- For this long, a ticket is remembered, and the set outlives its last use.
 local THIEVES_TTL_MS = 60000
@@ -59,15 +62,23 @@ local function serveTicket(thieves, ticket)
   if isOurThieves(thieves) then redis.call('ZREMRANGEBYSCORE', thieves, '-inf', '0') end
 end
 
--- Notes that holders are asked to stop. Returns for each when it was first asked, or else `ticket`
--- if that cannot be stored.
+-- Notes that holders are asked to stop. Returns for each the start of its grace period, or else
+-- `ticket` if that cannot be stored.
 local function noteAsked(thieves, holders, ticket)
-  local isOurs, times = isOurThieves(thieves), {}
+  local isOurs, now, starts = isOurThieves(thieves), ticketOfNow(), {}
+  local function store(member, score)
+    return isOurs and not isError(redis.pcall('ZADD', thieves, score, member))
+  end
+
+  local silenceUs = now - (scoreOf(thieves, ASKED) or now)
+  local pauseUs = silenceUs > ENTRY_TTL_MS * 1000 and silenceUs or 0
+  store(ASKED, digits(now))
   for i, holder in ipairs(holders) do
-    local member = ASKED .. holder
-    if isOurs then redis.pcall('ZADD', thieves, 'NX', '-' .. digits(ticketOfNow()), member) end
-    times[i] = -(scoreOf(thieves, member) or -ticket)
+    local member = ASKED .. ' ' .. holder
+    local score = scoreOf(thieves, member)
+    local start = score and -score + pauseUs or now
+    starts[i] = store(member, '-' .. digits(start)) and start or ticket
   end
   if isOurs then redis.call('PEXPIRE', thieves, THIEVES_TTL_MS) end
-  return times
+  return starts
 end
