@@ -5,9 +5,9 @@ import {join} from 'node:path';
 import {promisify} from 'node:util';
 
 const REQUEST =
-  'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=redis -addext subjectAltName=DNS:localhost';
+  'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=redis';
 
-/** A certificate for the name `localhost` that is signed by itself, in a temporary folder. */
+/** A certificate that is signed by itself, in a temporary folder. */
 export interface Certificate extends AsyncDisposable {
   readonly file: string;
   readonly keyFile: string;
@@ -15,15 +15,32 @@ export interface Certificate extends AsyncDisposable {
   serverArgs(port: number): readonly string[];
 }
 
-export async function newCertificate(): Promise<Certificate> {
+interface CertificateOptions {
+  /** The hosts for which the certificate is valid, in OpenSSL's notation. */
+  readonly hosts?: string;
+  /** Whether Redis accepts only clients that send this same certificate. */
+  readonly isMutual?: boolean;
+}
+
+export async function newCertificate({
+  hosts = 'DNS:localhost',
+  isMutual = false,
+}: CertificateOptions = {}): Promise<Certificate> {
   const folder = await mkdtempDisposable(join(tmpdir(), 'holdfast-tls-'));
   const [keyFile, file] = [join(folder.path, 'key.pem'), join(folder.path, 'cert.pem')];
-  await promisify(execFile)('openssl', [...REQUEST.split(' '), '-keyout', keyFile, '-out', file]);
+  const request = [...REQUEST.split(' '), '-addext', `subjectAltName=${hosts}`];
+  await promisify(execFile)('openssl', [...request, '-keyout', keyFile, '-out', file]);
   const files = ['--tls-cert-file', file, '--tls-key-file', keyFile, '--tls-ca-cert-file', file];
   return {
     file,
     keyFile,
-    serverArgs: (port) => ['--tls-port', `${port}`, '--tls-auth-clients', 'no', ...files],
+    serverArgs: (port) => [
+      '--tls-port',
+      `${port}`,
+      '--tls-auth-clients',
+      isMutual ? 'yes' : 'no',
+      ...files,
+    ],
     [Symbol.asyncDispose]: () => folder.remove(),
   };
 }
