@@ -30,9 +30,11 @@ interface Modules {
 // object of the same name.
 export const isNextEdge: boolean = typeof Reflect.get(globalThis, 'EdgeRuntime') === 'string';
 
+/** The name that the runtime gives itself, such as `Node.js/26` or `Bun/1.5.0`. */
+export const userAgent: string | undefined = Object(Reflect.get(globalThis, 'navigator')).userAgent;
+
 /** Whether this is the runtime of Cloudflare Workers. */
-export const isWorkerd: boolean =
-  Object(Reflect.get(globalThis, 'navigator')).userAgent === 'Cloudflare-Workers';
+export const isWorkerd: boolean = userAgent === 'Cloudflare-Workers';
 
 /** The global `process`, in a runtime where its functions can be called. */
 export const usableProcess: Partial<NodeJS.Process> | undefined = isNextEdge
