@@ -16,8 +16,10 @@ const OLD_PACKAGES = {
   'wasmoon-lua5.1': '1.18.10',
 };
 
+type Install = (project: Project) => Promise<unknown>;
+
 /** Each of these fails if a package does not fit the range of a peer dependency. */
-const INSTALLERS: Readonly<Record<string, (project: Project) => Promise<unknown>>> = {
+const INSTALLERS: Readonly<Record<string, Install>> = {
   npm: (project) => project.run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline']),
   async pnpm(project) {
     // Without hoisting, holdfast finds only the packages that it declares.
@@ -37,6 +39,17 @@ function outcomeOf(project: Project, expression: string): Promise<string> {
   return project.run(process.execPath, ['--eval', program]);
 }
 
+async function projectWith(
+  install: Install,
+  packages: Readonly<Record<string, string>>,
+): Promise<Project> {
+  const project = await Project.empty();
+  const dependencies = {...packages, holdfast: `file:${await packInto(project.folder)}`};
+  await project.write({'package.json': JSON.stringify({private: true, dependencies})});
+  await install(project);
+  return project;
+}
+
 for (const [installer, install] of Object.entries(INSTALLERS)) {
   describe(`the package, installed by ${installer}`, function () {
     this.timeout(120_000);
@@ -51,19 +64,11 @@ for (const [installer, install] of Object.entries(INSTALLERS)) {
 
     after(() => server?.stop());
 
-    async function projectWith(packages: Readonly<Record<string, string>>): Promise<Project> {
-      const project = await Project.empty();
-      const dependencies = {...packages, holdfast: `file:${await packInto(project.folder)}`};
-      await project.write({'package.json': JSON.stringify({private: true, dependencies})});
-      await install(project);
-      return project;
-    }
-
     const runCommand = (project: Project): Promise<string> =>
       project.run('node_modules/.bin/holdfast', ['run', 'command', '--', 'echo', 'ran'], env);
 
     it('names the version that it needs when an old package is used', async () => {
-      await using project = await projectWith(OLD_PACKAGES);
+      await using project = await projectWith(install, OLD_PACKAGES);
 
       expect(
         await outcomeOf(project, `new Locker(new (require('ioredis'))({lazyConnect: true}))`),
@@ -79,7 +84,7 @@ for (const [installer, install] of Object.entries(INSTALLERS)) {
     });
 
     it('finds iovalkey beside old clients, in the worker thread and the command line', async () => {
-      await using project = await projectWith({...OLD_PACKAGES, iovalkey: '0.4.0'});
+      await using project = await projectWith(install, {...OLD_PACKAGES, iovalkey: '0.4.0'});
       await project.write({'app.cjs': WITH_REQUIRE.replace('ioredis', 'iovalkey')});
 
       expect(await project.run(process.execPath, ['app.cjs'], env)).to.equal('true');
@@ -87,7 +92,7 @@ for (const [installer, install] of Object.entries(INSTALLERS)) {
     });
 
     it('finds ioredis, OpenTelemetry and Lua beside redis 4', async () => {
-      await using project = await projectWith({
+      await using project = await projectWith(install, {
         '@opentelemetry/api': '1.9.0',
         ioredis: '5.3.0',
         redis: OLD_PACKAGES.redis,

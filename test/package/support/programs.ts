@@ -7,6 +7,7 @@ async function main() {
   const lock = await locker.acquire('x');
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000);
   console.log(lock.isHeld);
+  await lock.release();
   await locker.close();
   redis.disconnect();
 }
