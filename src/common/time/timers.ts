@@ -35,6 +35,35 @@ export function afterInput(callback: () => void): void {
   else setTimeout(callback, 0);
 }
 
+type Timers = Pick<
+  typeof globalThis,
+  'setTimeout' | 'clearTimeout' | 'setInterval' | 'clearInterval'
+>;
+
+const timersAtLoad: Timers = {setTimeout, clearTimeout, setInterval, clearInterval};
+
+/**
+ * Returns the timers for a poll that goes on while a locker is idle. A test that runs all its fake
+ * timers would never reach the end of such a poll, so only a `VirtualClock` may replace them.
+ */
+const idleTimers = (): Timers => (VIRTUAL_IMMEDIATE in globalThis ? globalThis : timersAtLoad);
+
+/** Sets the timeout of an idle poll, which keeps no process alive. Returns what cancels it. */
+export function idleTimeout(callback: () => void, ms: number): () => void {
+  const {setTimeout: set, clearTimeout: clear} = idleTimers();
+  const timer = set(callback, ms);
+  unref(timer);
+  return () => clear(timer);
+}
+
+/** Like `idleTimeout`, but calls back every `ms`. */
+export function idleInterval(callback: () => void, ms: number): () => void {
+  const {setInterval: set, clearInterval: clear} = idleTimers();
+  const timer = set(callback, ms);
+  unref(timer);
+  return () => clear(timer);
+}
+
 /** Keeps a timer from holding the process alive. In edge runtimes a timer is just a number. */
 export function unref(timer: NodeJS.Timeout | undefined): void {
   if (typeof timer === 'object') timer.unref();
