@@ -11,6 +11,7 @@ import {LeaderElection} from '../../src/election/index.ts';
 
 import {Dice} from '../support/dice.ts';
 import {MemoryNodes, type Process} from '../support/memory-nodes.ts';
+import {at} from '../support/nodes.ts';
 import {rejectionOf} from '../support/rejection.ts';
 import {skipInSample} from '../support/sweeps.ts';
 import {Warnings} from '../support/warning.ts';
@@ -156,6 +157,20 @@ for (const [layout, count] of Object.entries({'one node': 1, 'three nodes': 3}))
         expect(now() - askedAt).to.be.within(1900, 2100);
       });
 
+      it('has no longer grace period if the thief is far away', async () => {
+        await hold();
+        thief = start({ttlMs: 60_000});
+        for (const link of thief.links) link.requests = {delayMs: 600};
+        await thief.run((locker) => locker.using('warm-up', () => {}));
+        const askedAt = now();
+        const cancel = new AbortController();
+        void thief.machine.sleep(20_000).then(() => cancel.abort());
+
+        await nodes.clock.until(steal({graceMs: 3000, signal: cancel.signal}));
+
+        expect(now() - askedAt).to.be.within(3000, 11_000);
+      });
+
       it('has a grace period that is longer than a minute', async function () {
         skipInSample(this);
         await hold({ttlMs: 60_000});
@@ -278,27 +293,12 @@ for (const [layout, count] of Object.entries({'one node': 1, 'three nodes': 3}))
         });
       }
 
-      it('saves in inner sections that begin after the request', async () => {
-        const step = (text: string) =>
-          holder.locker.using('a', {reentrant: true}, () => history.push(text));
-
+      it('throws from an inner section that begins after the request, because that may skip its work', async () => {
         const outcome = await robbed(() =>
           holder.locker.using('a', {reentrant: true}, async (lock) => {
             await stopped(holder, lock, 5000);
-            await step('first step');
-            await step('second step');
-          }),
-        );
-
-        expect(isTheft(outcome)).to.equal(true);
-        expect(history).to.deep.equal(['first step', 'second step', 'thief', 'whole']);
-      });
-
-      it('throws from an inner section that begins after the request, and reads the signal', async () => {
-        const outcome = await robbed(() =>
-          holder.locker.using('a', {reentrant: true}, async (lock) => {
-            await stopped(holder, lock, 5000);
-            await holder.locker.using('a', {reentrant: true}, ({signal}) => {
+            const {signal} = lock;
+            await holder.locker.using('a', {reentrant: true}, () => {
               if (!signal.aborted) history.push('rows');
             });
             history.push('marked as done');
@@ -540,3 +540,23 @@ for (const [layout, count] of Object.entries({'one node': 1, 'three nodes': 3}))
     });
   });
 }
+
+describe('steal with a grace period, while one of three nodes is down', () => {
+  const nodes = new MemoryNodes();
+
+  it('forces the holder out, although the grace period ends later on one node', async () => {
+    const [holder, thief] = [nodes.start({ttlMs: 10_000}), nodes.start({ttlMs: 10_000})];
+    await thief.run((locker) => locker.using('warm-up', () => thief.machine.sleep(500)));
+    await holder.run((locker) => locker.acquire('a'));
+    at(nodes.all, 2).kill();
+    const askedAt = nodes.clock.monotonic();
+    const stealing = thief.machine.run(() => thief.locker.steal('a', {graceMs: 3000}));
+    at(thief.links, 1).requests = {delayMs: 100};
+    await nodes.clock.advance(1500);
+    at(thief.links, 1).requests = {};
+
+    await nodes.clock.until(stealing);
+
+    expect(nodes.clock.monotonic() - askedAt).to.be.within(3000, 4500);
+  });
+});

@@ -70,8 +70,9 @@ local function noteAsked(thieves, holders, ticket)
     return isOurs and not isError(redis.pcall('ZADD', thieves, score, member))
   end
 
-  local silenceUs = now - (scoreOf(thieves, ASKED) or now)
-  local pauseUs = silenceUs > ENTRY_TTL_MS * 1000 and silenceUs or 0
+  -- If this thief has come long after the last request, no thief has waited in between.
+  local gapUs = ticket - (scoreOf(thieves, ASKED) or ticket)
+  local pauseUs = gapUs > ENTRY_TTL_MS * 1000 and gapUs or 0
   store(ASKED, digits(now))
   for i, holder in ipairs(holders) do
     local member = ASKED .. ' ' .. holder
