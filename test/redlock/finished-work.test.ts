@@ -5,6 +5,7 @@ import {Machine, type Link, type MemoryRedis} from '../../src/testing/index.ts';
 import {MemoryNodes} from '../support/memory-nodes.ts';
 import {at} from '../support/nodes.ts';
 import {rejectionOf} from '../support/rejection.ts';
+import {usedBytes} from '../support/used-bytes.ts';
 import {freezeFor} from './support/freeze.ts';
 
 const DURATION_MS = 5000;
@@ -63,6 +64,15 @@ describe('a routine of holdfast/redlock', () => {
       await machine.sleep(20);
       await redis.send('SET', ['a', 'other']);
     },
+    'has expired, and the reply to its release is lost': async () => {
+      await block(DURATION_MS + 10);
+      await machine.sleep(20);
+      link.replies = {delayMs: 50};
+      void machine.sleep(20).then(() => {
+        link.cut();
+        link.mend();
+      });
+    },
     'may have expired while Redis was out of reach': () => {
       link.cut();
       return machine.sleep(DURATION_MS);
@@ -74,6 +84,29 @@ describe('a routine of holdfast/redlock', () => {
       expect(await rejectionOf(using(lose))).to.be.an.instanceOf(ExecutionError);
     });
   }
+
+  it('leaves nothing in memory after it has lost its lock', async () => {
+    const redlock = new Redlock([link]);
+    const loseAll = async (round: number): Promise<number> => {
+      const sections = Array.from({length: 500}, (_, index) =>
+        machine.run(() =>
+          redlock.using([`${round}:${index}`], DURATION_MS, () => machine.sleep(1000)),
+        ),
+      );
+      const ended = Promise.allSettled(sections);
+      await nodes.clock.advance(500);
+      await nodes.clock.until(block(DURATION_MS));
+      await nodes.clock.until(ended);
+      await redis.send('FLUSHALL', []);
+      return nodes.clock.until(usedBytes());
+    };
+    await loseAll(0);
+    const before = await loseAll(1);
+
+    await loseAll(2);
+
+    expect((await loseAll(3)) - before).to.be.below(1e6);
+  });
 
   it('throws if its key has expired, although an override of `release` swallows errors', async () => {
     const redlock = new Redlock([link]);
