@@ -14,6 +14,6 @@ export function fromIoredisMock(mock: object): AdaptedClient {
   const clientFor: unknown = Reflect.get(globalThis, IOREDIS_MOCK_HOOK);
   if (typeof clientFor === 'function') return fromCustom(clientFor(mock));
   throw new TypeError(
-    "Expected a Redis client, got ioredis-mock, which cannot run holdfast's scripts by itself. Add these lines to the setup file of your tests: `import {supportIoredisMock} from 'holdfast/testing'; supportIoredisMock();`. In CommonJS: `require('holdfast/testing').supportIoredisMock();`",
+    "Expected a Redis client, got ioredis-mock, which cannot run holdfast's scripts by itself. Install the package wasmoon-lua5.1, and add these lines to the setup file of your tests: `import {supportIoredisMock} from 'holdfast/testing'; supportIoredisMock();`. In CommonJS: `require('holdfast/testing').supportIoredisMock();`",
   );
 }

@@ -47,6 +47,8 @@ const STARTUP = `${SETUP}
   await migrate(locker, async () => {
     const {rows} = await db.query("select to_regclass('invoice') as found");
     if (rows[0].found !== null) return;
+    // Another lock is lost during the migration.
+    await locker.acquire('other:' + process.pid, {maxHoldMs: 1});
     const session = await db.connect();
     await session.query('begin; create table invoice (id int)');
     if (!(await fetch(API_URL)).ok) throw new Error('The migration has failed');
@@ -124,6 +126,8 @@ describe('the recipes for what a service needs next', () => {
     const pool = connectTo(DATABASE_URL);
     const table = /\/\/ (create table .*)/.exec(RECIPES.map(({code}) => code).join('\n'))?.[1];
     await pool.query(table ?? expect.fail('The webhook has no table'));
+    // The application has made the row itself, before the first webhook.
+    await pool.query("insert into subscription (id) values ('7')");
     const server = await startRedis();
     const proxy = await startProxy(server);
     const redis = new Redis(server.url).on('error', () => {});
@@ -137,7 +141,9 @@ describe('the recipes for what a service needs next', () => {
       redis,
       run: (name, more) => programs.run(name, more, 'pipe'),
       statuses: async () =>
-        (await pool.query('select status from subscription')).rows.map((row) => row['status']),
+        (await pool.query('select status from subscription where status is not null')).rows.map(
+          (row) => row['status'],
+        ),
       async [Symbol.asyncDispose]() {
         programs.killAll();
         api[Symbol.dispose]();
