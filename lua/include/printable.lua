@@ -1,5 +1,6 @@
 -- Whether a string is valid UTF-8.
 local function isUtf8(text)
+  if not string.find(text, '[\128-\255]') then return true end
   -- The valid sequences of two, three and four bytes, which clients decode without a loss.
   local sequences = {
     '[\194-\223][\128-\191]',
