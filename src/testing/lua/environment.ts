@@ -53,6 +53,7 @@ variables.redis = readonly({
   status_reply = function(text) return {ok = text} end,
   log = function() end,
   replicate_commands = function() return true end,
+  REDIS_VERSION_NUM = 0x070000,
   LOG_DEBUG = 0,
   LOG_VERBOSE = 1,
   LOG_NOTICE = 2,
