@@ -1,8 +1,12 @@
 /** Where an item stands in its list. */
-export interface Link<T> {
+export class Link<T> {
   readonly item: T;
   previous: Link<T> | undefined;
   next: Link<T> | undefined;
+
+  constructor(item: T) {
+    this.item = item;
+  }
 }
 
 /**
@@ -45,7 +49,9 @@ export class OrderedList<T> {
   /** Adds an item behind `previous`, or at the beginning if `previous` is undefined. */
   insertAfter(previous: Link<T> | undefined, item: T): Link<T> {
     const next = previous === undefined ? this.#first : previous.next;
-    const link: Link<T> = {item, previous, next};
+    const link = new Link(item);
+    link.previous = previous;
+    link.next = next;
     if (previous === undefined) this.#first = link;
     else previous.next = link;
     if (next === undefined) this.#last = link;

@@ -17,12 +17,23 @@ interface Demand {
 }
 
 /** The entry of one call. */
-export interface Flight extends Demand {
+export class Flight implements Demand {
   readonly link: Link<Delivery>;
   readonly keys: number;
   /** The number of locks in its attempts. */
   readonly size: number;
+  readonly load: number;
+  readonly work: number;
   readonly sentAt: number;
+
+  constructor({link, keys, size, load, work, sentAt}: Flight) {
+    this.link = link;
+    this.keys = keys;
+    this.size = size;
+    this.load = load;
+    this.work = work;
+    this.sentAt = sentAt;
+  }
 }
 
 /** A reply to attempts. */
@@ -71,7 +82,7 @@ export class Traffic {
     this.latestKey = firstKey;
     this.awaited += attempts;
     this.#work += keys;
-    return {link, keys, size: attempts, load: this.load, work: this.#work, sentAt: now};
+    return new Flight({link, keys, size: attempts, load: this.load, work: this.#work, sentAt: now});
   }
 
   /** Notes that nobody waits for the reply to a call any more. */
