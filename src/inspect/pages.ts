@@ -7,7 +7,7 @@ import type {Quorum} from '../lease/quorum.ts';
 import type {Node} from '../redis/node/node.ts';
 import {groupOf} from '../redis/node/placement/placement.ts';
 
-/** A page of this many locks blocks a server for less than a millisecond. */
+/** A page of this many locks blocks a server for about a millisecond. */
 const MAX_LOCKS = 100;
 
 /** Names that share a hash tag keep their order. */
