@@ -129,14 +129,14 @@ for (const [layout, count] of Object.entries({'one node': 1, 'three nodes': 3}))
       it('has its grace period only once, although each thief gives up and tries again', async () => {
         await hold();
         const askedAt = now();
-        const impatient = async (): Promise<Lock | undefined> => {
-          const cancel = new AbortController();
-          void thief.machine.sleep(700).then(() => cancel.abort());
-          return steal({graceMs: 2000, signal: cancel.signal}).catch(() => undefined);
-        };
 
         const locks = [];
-        for (let tries = 0; tries < 3; tries += 1) locks.push(await nodes.clock.until(impatient()));
+        for (let tries = 0; tries < 3; tries += 1) {
+          const cancel = new AbortController();
+          void thief.machine.sleep(700).then(() => cancel.abort());
+          const stealing = steal({graceMs: 2000, signal: cancel.signal});
+          locks.push(await nodes.clock.until(stealing.catch(() => undefined)));
+        }
 
         expect(locks.map((lock) => lock?.isHeld)).to.deep.equal([undefined, undefined, true]);
         expect(now() - askedAt).to.be.within(2000, 2100);

@@ -68,10 +68,10 @@ describe('a routine of holdfast/redlock', () => {
       await block(DURATION_MS + 10);
       await machine.sleep(20);
       link.replies = {delayMs: 50};
-      void machine.sleep(20).then(() => {
+      setTimeout(() => {
         link.cut();
         link.mend();
-      });
+      }, 20);
     },
     'may have expired while Redis was out of reach': () => {
       link.cut();
