@@ -24,7 +24,10 @@ export const steal: Row = {
     const [{url}] = servers.nodes;
     const messages = run.isQuick ? 2 : 200;
     const one = run.line('one message at a time', {unit: 'µs', over: BY_HAND.name});
-    const many = run.line('100 messages at once, until the last one runs', {unit: 'ms'});
+    const crowds = run.some([1000, 100]).map((size) => ({
+      size,
+      ms: run.line(`${size} messages at once, until the last one runs`, {unit: 'ms'}),
+    }));
 
     await run.takeTurns(run.isQuick ? 1 : 3, new Set([...run.ours, BY_HAND]), async (subject) => {
       await using chat = await (subject === BY_HAND ? byHand(url) : withHoldfast(subject, url));
@@ -40,9 +43,11 @@ export const steal: Row = {
       }
       if (subject === BY_HAND) return;
 
-      const sentAt = performance.now();
-      await Promise.all(Array.from({length: 100}, (_, message) => chat.send(message % 2)));
-      record({ms: many}, subject, {ms: performance.now() - sentAt});
+      for (const {size, ms} of crowds) {
+        const sentAt = performance.now();
+        await Promise.all(Array.from({length: size}, (_, message) => chat.send(message % 2)));
+        record({ms}, subject, {ms: performance.now() - sentAt});
+      }
     });
   },
 };
