@@ -32,6 +32,8 @@ local function globalsFor(call, send)
     if type(reply) == 'table' and reply.err then error(reply) end
     return reply
   end
+  -- As in the MemoryRedis that has recorded the calls.
+  redis.REDIS_VERSION_NUM = 0x070000
   function redis.error_reply(text) return {err = text} end
 
   local globals = {KEYS = call.keys, ARGV = call.args, redis = redis, unpack = table.unpack}
