@@ -31,7 +31,7 @@ export const makeBlanks = (_: never): readonly object[] => [
   new Caller(_, _, _, _),
   new PendingCall(_),
   new Acquired(_, _),
-  // It makes a lease and an attempt.
+  // A waiter makes a lease and an attempt.
   new Waiter(_, _, _),
   new Hold(_, _, _, _),
   new Renewal(_, _),
@@ -51,7 +51,7 @@ export const makeBlanks = (_: never): readonly object[] => [
   new Semaphore(_),
   new Permits(_, '', 1),
   new RateLimit(_, _, _, _),
-  // With an aborted signal, it starts no timer.
+  // With an aborted signal, the group starts no timer.
   new CallGroup(_, Infinity, undefined, AbortSignal.abort()),
   new CheckedCall(_, _),
 ];

@@ -10,7 +10,7 @@ const MIN_MAJOR_VERSION = 26;
 /** @throws {Error} if the runtime is Node.js, and its version is too old. */
 export function checkNodeVersion(): void {
   // Bun, Deno and Workers report a version of Node.js too, which says nothing about their features.
-  // They differ from Node.js in their user agent. Before version 21, Node.js has none.
+  // Only the user agent tells those runtimes from Node.js, which has no user agent before version 21.
   const isNode = userAgent === undefined || userAgent.startsWith('Node.js');
   const version = isNode ? usableProcess?.versions?.node : undefined;
   if (version !== undefined && Number.parseInt(version, 10) < MIN_MAJOR_VERSION) {

@@ -8,8 +8,9 @@
 //
 // After a burst        If most objects of one literal survive a collection, V8 creates all later ones
 //                      in the old generation. There even a dead object keeps its contents alive, and
-//                      through one callback a whole lock. So whatever lasts as long as a request is an
-//                      object of a class, or an array from `listOf`. Named arguments do no harm if
+//                      through one callback a whole lock. So on the path of a lock, whatever keeps a
+//                      callback or a request is an object of a class, or an array from `listOf`.
+//                      Literals of plain values may stay. Named arguments do no harm if
 //                      the constructor copies them into fields. A getter that is made for one object is
 //                      always in the old generation, so objects share their getters.
 

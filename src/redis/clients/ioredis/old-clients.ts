@@ -1,6 +1,6 @@
 // Refuses old versions of ioredis. A client does not tell its version, so the check looks at private
 // members of a command, which are the same for a client of one server and a client of a Cluster.
-// It refuses only what it knows to be old, so a mock and a future version pass. So does iovalkey.
+// The check refuses only what is known to be old, so mocks, future versions and iovalkey pass.
 import type {Ioredis} from './client.ts';
 
 /** The first version of ioredis that passes the check. */
