@@ -15,13 +15,15 @@ const MAX_LOCKS = 100;
 const MIN_LOCKS_FOR_PROBE = 32;
 const MAX_PROBE_MS = 500;
 
+/** A probe writes, which a replica or a user without that permission would refuse each time. */
+const PAUSE_AFTER_FAILURE_MS = 60_000;
+
 /** Gives the same text for keys that can share a script on one node. */
 type Grouping = (key: string) => string;
 
 export class Pages {
   readonly #quorum: Quorum;
-  /** A probe writes, which a replica or a user without that permission would refuse each time. */
-  readonly #failedProbes = new Set<Node>();
+  readonly #nextProbeAt = new Map<Node, number>();
   #lockCount = 0;
 
   constructor(quorum: Quorum) {
@@ -51,11 +53,13 @@ export class Pages {
   }
 
   async #probe(node: Node, keys: readonly string[]): Promise<Layout> {
-    if (this.#lockCount < MIN_LOCKS_FOR_PROBE || this.#failedProbes.has(node)) return 'by key';
+    const isWorthwhile = keys.length > 1 && this.#lockCount >= MIN_LOCKS_FOR_PROBE;
+    const isDue = node.clock.now() >= (this.#nextProbeAt.get(node) ?? -Infinity);
+    if (!isWorthwhile || !isDue) return 'by key';
     try {
       return await within(MAX_PROBE_MS, node.placement.find(keys));
     } catch {
-      this.#failedProbes.add(node);
+      this.#nextProbeAt.set(node, node.clock.now() + PAUSE_AFTER_FAILURE_MS);
       return 'by key';
     }
   }
