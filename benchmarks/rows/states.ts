@@ -13,7 +13,7 @@ export const idle: Row = {
   title: 'CPU of the first 500 locks after an idle time',
   isDetail: true,
   measure: (run) =>
-    measureScene(run, {atMost: 1.4, peer: (peer) => peer}, async (loop, worker) => {
+    measureScene(run, {atMost: 1.4, settings: (peer) => [peer]}, async (loop, worker) => {
       await loop(10_000, 1);
       await worker.call('rest', run.isQuick ? 0 : 400);
       return loop(500, 1);
@@ -24,7 +24,7 @@ export const burst: Row = {
   title: 'CPU of 64 loops after one burst of 2000 locks',
   isDetail: true,
   measure: (run) =>
-    measureScene(run, {atMost: 1, peer: pipelining}, async (loop) => {
+    measureScene(run, {atMost: 1, settings: (peer) => [peer, pipelining(peer)]}, async (loop) => {
       await loop(6000, 2000);
       await loop(20_000, 64);
       return loop(20_000, 64);
@@ -34,11 +34,11 @@ export const burst: Row = {
 /** Plays a scene in new processes, because V8 never forgets a burst. */
 async function measureScene(
   run: Run,
-  {atMost, peer}: {readonly atMost: number; readonly peer: (peer: Subject) => Subject},
+  {atMost, settings}: {readonly atMost: number; readonly settings: (peer: Subject) => Subject[]},
   play: (loop: Loop, worker: WorkerProcess) => Promise<number>,
 ): Promise<void> {
   const lines = {us: run.line('a lock', {unit: 'µs', over: PEER, atMost})};
-  const subjects = [...run.ours, ...run.peers.filter(({name}) => name === PEER).map(peer)];
+  const subjects = [...run.ours, ...run.peers.filter(({name}) => name === PEER).flatMap(settings)];
   await alone(run, subjects, PROCESSES, {keepAlive: true}, async (subject, worker) => {
     const loop: Loop = async (wanted, inFlight) => {
       const count = run.isQuick ? 1 : wanted;

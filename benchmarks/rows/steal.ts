@@ -24,7 +24,7 @@ export const steal: Row = {
     const [{url}] = servers.nodes;
     const messages = run.isQuick ? 2 : 200;
     const one = run.line('one message at a time', {unit: 'µs', over: BY_HAND.name});
-    const crowds = run.some([1000, 100]).map((size) => ({
+    const crowds = (run.isQuick ? [100] : [100, 1000]).map((size) => ({
       size,
       ms: run.line(`${size} messages at once, until the last one runs`, {unit: 'ms'}),
     }));
