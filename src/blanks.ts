@@ -5,7 +5,7 @@
 import {Caller} from './acquire/caller.ts';
 import {Acquired, PendingCall} from './acquire/pending-call.ts';
 import {Waiter} from './acquire/waiter.ts';
-import {Link} from './common/collections/ordered-list.ts';
+import {ListLink} from './common/collections/ordered-list.ts';
 import {Deadline} from './common/time/deadline.ts';
 import {Wait} from './issuer.ts';
 import {Renewal} from './keep-alive/heartbeat.ts';
@@ -43,7 +43,7 @@ export const makeBlanks = (_: never): readonly object[] => [
   new SingleCall(_),
   new Delivery(_, _),
   new Flight(_),
-  new Link(_),
+  new ListLink(_),
   new Deadline(Infinity, []),
   new Group(_),
   new OnceCall(_, _, _),

@@ -1,6 +1,6 @@
 -- Read from a marker how long ago lockers have noticed a takeover and an eviction.
 --
--- KEYS[1]  the marker (see recovery/meet-master.lua)
+-- KEYS[1]  the marker (see recovery/identify-master.lua)
 -- Returns  those two times in milliseconds. A time is huge if there is no sign of that event
 --
 -- @include server-ms

@@ -6,9 +6,9 @@
 -- ARGV[2]  its token
 -- ARGV[n]  the expected masters (see src/protocol/recovery.ts)
 -- Returns  {DONE}; or a list with a number below 0: how long somebody else still holds the lock
-if not string.find(ARGV[#ARGV], tostring(redis), 1, true) then
-  -- @include recovery/check
-end
+--
+-- After a restart or a failover, a master may lack locks, so the locker has to identify it first.
+-- @include recovery/return-if-master-is-unexpected
 
 -- @include prolong protocol/replies
 local lock = KEYS[1]

@@ -9,9 +9,9 @@
 -- ARGV[n]     the expected masters (see src/protocol/recovery.ts)
 -- Returns     the same for each lock: the fencing token; or, below 0, how long somebody else still
 --             holds one of the locks; or an error
-if not string.find(ARGV[#ARGV], tostring(redis), 1, true) then
-  -- @include recovery/check
-end
+--
+-- After a restart or a failover, a master may lack locks, so the locker has to identify it first.
+-- @include recovery/return-if-master-is-unexpected
 
 -- @include is-error prolong protocol/replies fence/next-fence
 local ttlMs, counterTtlMs, token = ARGV[1], ARGV[2], ARGV[3]

@@ -7,9 +7,9 @@
 -- ARGV[3..n]  for each lock: its token, and the previous token
 -- ARGV[n+1]   the expected masters (see src/protocol/recovery.ts)
 -- Returns     for each lock: a fencing token; NOT_OWNED, with nothing changed; or an error
-if not string.find(ARGV[#ARGV], tostring(redis), 1, true) then
-  -- @include recovery/check
-end
+--
+-- After a restart or a failover, a master may lack locks, so the locker has to identify it first.
+-- @include recovery/return-if-master-is-unexpected
 
 -- @include is-error server-ms prolong protocol/token protocol/replies readers/members readers/join
 local ttlMs, counterTtlMs = ARGV[1], ARGV[2]

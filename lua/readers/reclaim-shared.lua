@@ -7,9 +7,9 @@
 -- ARGV[2..n]  for each lock: its token, and the last count that its holder has seen
 -- ARGV[n+1]   the expected masters (see src/protocol/recovery.ts)
 -- Returns     for each lock: DONE; or NOT_OWNED or STOLEN, with nothing changed
-if not string.find(ARGV[#ARGV], tostring(redis), 1, true) then
-  -- @include recovery/check
-end
+--
+-- After a restart or a failover, a master may lack locks, so the locker has to identify it first.
+-- @include recovery/return-if-master-is-unexpected
 
 -- @include server-ms prolong protocol/replies readers/members recovery/may-reclaim
 local ttlMs = ARGV[1]

@@ -7,9 +7,9 @@
 -- ARGV[3..n]  for each lock: the new token, and how many fencing tokens to issue
 -- ARGV[n+1]   the expected masters (see src/protocol/recovery.ts)
 -- Returns     for each lock: its last fencing token, or an error
-if not string.find(ARGV[#ARGV], tostring(redis), 1, true) then
-  -- @include recovery/check
-end
+--
+-- After a restart or a failover, a master may lack locks, so the locker has to identify it first.
+-- @include recovery/return-if-master-is-unexpected
 
 -- @include is-error prolong protocol/token protocol/notification fence/next-fence
 -- @include force-out steal/thieves

@@ -1,7 +1,7 @@
 // What an election needs of its locker beyond the public API. A bundler can give the election and
 // the locker different copies of holdfast, so the key is a global symbol.
 
-import type {CauseOfDelay} from '../common/time/blocks.ts';
+import type {CauseOfDelay} from '../common/time/stalls.ts';
 
 export const TERM_HOST: unique symbol = Symbol.for('holdfast.termHost');
 

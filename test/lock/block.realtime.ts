@@ -2,7 +2,7 @@ import {expect} from 'chai';
 import {Locker} from '../../src/index.ts';
 import {delay} from 'abort-controller-x';
 
-import {block} from '../support/block.ts';
+import {stall} from '../support/stall.ts';
 import {newName} from '../support/names.ts';
 import {rejectionOf} from '../support/rejection.ts';
 import {oneNode} from '../support/topologies.ts';
@@ -12,7 +12,7 @@ describe('an `await using` block that does not await its work', () => {
     await using locker = new Locker((await oneNode.get()).connect());
     async function send(): Promise<void> {
       await using lock = await locker.acquire(newName());
-      setImmediate(() => block(150));
+      setImmediate(() => stall(150));
       // oxlint-disable-next-line typescript/return-await -- the mistake that this test is about
       return delay(lock.signal, 60_000);
     }

@@ -1,4 +1,4 @@
-import type {KnownMasters} from '../../src/redis/clients/client.ts';
+import type {MasterLookUp} from '../../src/redis/clients/client.ts';
 import {clientOf} from '../../src/redis/clients/index.ts';
 import {expect} from 'chai';
 import {Locker} from '../../src/index.ts';
@@ -92,7 +92,7 @@ describe('in a Cluster', function () {
   together('each of several shards behind one server pauses', async () => {
     await using scene = await startScene();
     const client = at(await scene.newClients(), 0);
-    const own = clientOf(client).own as KnownMasters;
+    const own = clientOf(client).own as MasterLookUp;
     // The client still finds each shard, as the proxy of Redis Enterprise does.
     const server = own.masterOf('{a}');
     mock.method(own, 'masterOf', () => server);

@@ -3,11 +3,11 @@
 -- and its counter are all gone. The waiter then closes the lock for long enough, for all callers.
 local FLUSHED = 'flushed'
 
--- Takes a wish that begins with ">" and that time (see src/protocol/wish.ts). Returns the owner of
--- the lock, and the wish without that beginning.
-local function closeIfFlushed(lock, counter, queue, owner, repeatedWish)
-  local closeMs, wish = string.match(repeatedWish, '^>(%d+) (.*)$')
-  if owner or redis.call('EXISTS', queue, counter) > 0 then return owner, wish end
+-- Takes a wait type that begins with ">" and that time (see src/protocol/wait-type.ts). Returns the
+-- owner of the lock, and the wait type without that beginning.
+local function closeIfFlushed(lock, counter, queue, owner, repeatedWaitType)
+  local closeMs, waitType = string.match(repeatedWaitType, '^>(%d+) (.*)$')
+  if owner or redis.call('EXISTS', queue, counter) > 0 then return owner, waitType end
   redis.call('SET', lock, FLUSHED, 'PX', closeMs)
-  return FLUSHED, wish
+  return FLUSHED, waitType
 end

@@ -6,7 +6,7 @@ local addedThieves
 
 -- An open index has to know every waiter of its group; see queue/first-waiters.lua.
 local function addToOpenIndex(queue, token, entry)
-  local index = readIndex(queue, groupOf(wishIn(entry)))
+  local index = readIndex(queue, groupOf(waitTypeIn(entry)))
   if not (index and index.isOpen and isCurrent(index)) then return end
   addPage(queue, index, placeOf(token, entry))
   writeHead(queue, index)
@@ -29,14 +29,14 @@ end
 -- there already, renews its entry, and the waiter keeps its place. On a full server, a waiter
 -- behind a holder does without a place, but a thief could not ask the holder to stop without one.
 -- Returns whether the waiter has a place.
-local function enqueue(queue, token, wish, isHeld)
+local function enqueue(queue, token, waitType, isHeld)
   local known = redis.pcall('HGET', queue, token)
   if isWrongType(known) or not (known or mayJoinQueue(queue)) then return false end
   -- A second try raises an error, in the form that this server gives to errors of scripts.
   if isError(known) then redis.call('HGET', queue, token) end
 
   local arrival = known and arrivalIn(known) or newArrival(queue, token)
-  local entry = entryOf(arrival, serverMs() + ENTRY_TTL_MS, wish)
+  local entry = entryOf(arrival, serverMs() + ENTRY_TTL_MS, waitType)
   local added = redis.pcall('HSET', queue, token, entry)
   if isHeld and isFull(added) and not waitsAsThief(token) then return false end
   if isError(added) then redis.call('HSET', queue, token, entry) end

@@ -17,11 +17,11 @@ local REQUEST_MS = 300
 
 -- Wakes a waiter, which keeps its place for at most REQUEST_MS unless it sends a request. Returns
 -- false if the waiter seems to be gone.
-local function giveTurn(queue, token, wish)
-  if not wake(token, wish) then return false end
+local function giveTurn(queue, token, waitType)
+  if not wake(token, waitType) then return false end
   local entry = redis.call('HGET', queue, token)
   local expiry = math.min(expiryIn(entry), serverMs() + REQUEST_MS)
-  redis.call('HSET', queue, token, entryOf(arrivalIn(entry), expiry, wishIn(entry)))
+  redis.call('HSET', queue, token, entryOf(arrivalIn(entry), expiry, waitTypeIn(entry)))
   return true
 end
 
@@ -33,21 +33,21 @@ end
 
 -- Sets a free lock to the token of a waiter. Returns false, and leaves the lock free, if the waiter
 -- seems to be gone.
-local function grantLock(lock, token, wish, silentMs, counter)
-  local ttlMs, holders = detailsOf(wish)
+local function grantLock(lock, token, waitType, silentMs, counter)
+  local ttlMs, holders = detailsOf(waitType)
   if counter and ttlMs and hasJustAsked(silentMs, ttlMs) then
     -- A waiter starts its work at `granted`, and can receive a message that PUBLISH has not
     -- counted. So `granted` cannot be taken back, and another message has to find a killed waiter.
-    if not seemsToListen(token, wish) then return false end
+    if not seemsToListen(token, waitType) then return false end
     local lastFence = nextFence(counter, holders, counterTtlFor(ttlMs))
     if type(lastFence) == 'number' then
       redis.call('SET', lock, token, 'PX', ttlMs)
-      notifyGranted(token, wish, lastFence)
+      notifyGranted(token, waitType, lastFence)
       return true
     end
   end
 
-  if not wake(token, wish) then return false end
+  if not wake(token, waitType) then return false end
   redis.call('SET', lock, token, 'PX', CONFIRM_MS)
   return true
 end
@@ -57,20 +57,20 @@ end
 local function passOn(lock, queue, counter)
   local outcome = NOBODY_WAITS
   while true do
-    local token, wish, silentMs = firstWaiter(queue, EVERYONE)
+    local token, waitType, silentMs = firstWaiter(queue, EVERYONE)
     if not token then return outcome end
 
-    local kind = kindOf(wish)
-    if kind == WISH_TURN or kind == WISH_PERMIT then
-      if giveTurn(queue, token, wish) then return NOTIFIED end
+    local kind = kindOf(waitType)
+    if kind == WAIT_FOR_TURN or kind == WAIT_FOR_PERMIT then
+      if giveTurn(queue, token, waitType) then return NOTIFIED end
       redis.call('HDEL', queue, token)
-    elseif kind == WISH_CHANGE then
-      if wake(token, wish) then outcome = NOTIFIED end
+    elseif kind == WAIT_FOR_CHANGE then
+      if wake(token, waitType) then outcome = NOTIFIED end
       redis.call('HDEL', queue, token)
     else
       -- HDEL comes first, because a server that is out of memory refuses SET as the first write.
       redis.call('HDEL', queue, token)
-      if grantLock(lock, token, wish, silentMs, counter) then return GRANTED end
+      if grantLock(lock, token, waitType, silentMs, counter) then return GRANTED end
     end
   end
 end

@@ -1,8 +1,8 @@
 /** Where an item stands in its list. */
-export class Link<T> {
+export class ListLink<T> {
   readonly item: T;
-  previous: Link<T> | undefined;
-  next: Link<T> | undefined;
+  previous: ListLink<T> | undefined;
+  next: ListLink<T> | undefined;
 
   constructor(item: T) {
     this.item = item;
@@ -14,8 +14,8 @@ export class Link<T> {
  * be shifted for each removal, and a `Set` keeps removed items in memory for long.
  */
 export class OrderedList<T> {
-  #first: Link<T> | undefined;
-  #last: Link<T> | undefined;
+  #first: ListLink<T> | undefined;
+  #last: ListLink<T> | undefined;
   #size = 0;
 
   get size(): number {
@@ -26,7 +26,7 @@ export class OrderedList<T> {
     return this.#first?.item;
   }
 
-  get firstLink(): Link<T> | undefined {
+  get firstLink(): ListLink<T> | undefined {
     return this.#first;
   }
 
@@ -42,14 +42,14 @@ export class OrderedList<T> {
   }
 
   /** Adds an item at the end. Returns the link with which the item is removed. */
-  add(item: T): Link<T> {
+  add(item: T): ListLink<T> {
     return this.insertAfter(this.#last, item);
   }
 
   /** Adds an item behind `previous`, or at the beginning if `previous` is undefined. */
-  insertAfter(previous: Link<T> | undefined, item: T): Link<T> {
+  insertAfter(previous: ListLink<T> | undefined, item: T): ListLink<T> {
     const next = previous === undefined ? this.#first : previous.next;
-    const link = new Link(item);
+    const link = new ListLink(item);
     link.previous = previous;
     link.next = next;
     if (previous === undefined) this.#first = link;
@@ -61,7 +61,7 @@ export class OrderedList<T> {
   }
 
   /** Removes an item. Call it once for each link. */
-  remove(link: Link<T>): void {
+  remove(link: ListLink<T>): void {
     const {previous, next} = link;
     if (previous === undefined) this.#first = next;
     else previous.next = next;

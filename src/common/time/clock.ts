@@ -1,4 +1,4 @@
-import {Blocks} from './blocks.ts';
+import {Stalls} from './stalls.ts';
 
 /**
  * The two clocks of a machine, in milliseconds. Neither is ever compared with the clock of a
@@ -76,7 +76,7 @@ export class Clock {
   #aheadMs: number;
   /** How late timers have been recently, in milliseconds; 0 when that is too little to matter. */
   lagMs = 0;
-  readonly blocks: Blocks = new Blocks();
+  readonly stalls: Stalls = new Stalls();
 
   constructor(clocks: Clocks = clocksOfProcess()) {
     this.#clocks = clocks;

@@ -4,7 +4,7 @@
 // An attempt is in flight until the server has answered it, even if nobody waits for the reply any
 // more, because the server still has to do the work.
 
-import {OrderedList, type Link} from '../../common/collections/ordered-list.ts';
+import {OrderedList, type ListLink} from '../../common/collections/ordered-list.ts';
 import type {Delivery} from './delivery/delivery.ts';
 import type {ScriptCall} from './script-call.ts';
 
@@ -18,7 +18,7 @@ interface Demand {
 
 /** The entry of one call. */
 export class Flight implements Demand {
-  readonly link: Link<Delivery>;
+  readonly link: ListLink<Delivery>;
   readonly keys: number;
   /** The number of locks in its attempts. */
   readonly size: number;

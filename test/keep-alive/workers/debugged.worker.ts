@@ -2,9 +2,9 @@
 import {Locker} from '../../../src/index.ts';
 import {Redis} from 'ioredis';
 
-import {blockUntilRenewed} from '../../support/block-until-renewed.ts';
+import {stallUntilRenewed} from '../../support/stall-until-renewed.ts';
 
 const [url = ''] = process.argv.slice(2);
 const locker = new Locker(new Redis(url), {keepAlive: 'worker', ttlMs: 2400});
 const lock = await locker.acquire(crypto.randomUUID());
-process.stdout.write(blockUntilRenewed(lock) ? 'renewed' : 'lost');
+process.stdout.write(stallUntilRenewed(lock) ? 'renewed' : 'lost');

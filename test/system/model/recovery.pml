@@ -74,7 +74,7 @@ typedef Lease {
   byte state;
   bool isShared;
   byte lastCount;
-  bool hasMet;         /* its locker has met the present master */
+  bool hasIdentified;         /* its locker has identified the present master */
   bool isDue;          /* its locker has met a successor since the grant or the last reclaim */
   bool isRevoked;
   bool isReclaiming;
@@ -166,7 +166,7 @@ inline acquire(lease, hasClockStepped) {
 #endif
 
 /* A later holder that has yet to reclaim wins its lock back, and one that was released by force has no right to it. */
-#define HAS_ARRIVED(lease) (data.keys[lease] == LASTING && leases[lease].hasMet && !leases[lease].isDue && !leases[lease].isRevoked)
+#define HAS_ARRIVED(lease) (data.keys[lease] == LASTING && leases[lease].hasIdentified && !leases[lease].isDue && !leases[lease].isRevoked)
 
 inline displaceFor(lease) {
   for (i : 0 .. LEASES - 1) {
@@ -274,9 +274,9 @@ inline release(lease, isExpected) {
 /* The lockers. */
 
 #ifdef NO_PAUSE
-#define EXPECTS_GRANTS(lease) leases[lease].hasMet
+#define EXPECTS_GRANTS(lease) leases[lease].hasIdentified
 #else
-#define EXPECTS_GRANTS(lease) (leases[lease].hasMet && !isPaused)
+#define EXPECTS_GRANTS(lease) (leases[lease].hasIdentified && !isPaused)
 #endif
 
 #ifdef PASS_ON_OUTRIGHT
@@ -288,7 +288,7 @@ inline release(lease, isExpected) {
 #ifdef UNCHECKED_EXTENSION
 #define MAY_EXTEND(lease) true
 #else
-#define MAY_EXTEND(lease) leases[lease].hasMet
+#define MAY_EXTEND(lease) leases[lease].hasIdentified
 #endif
 
 #ifdef IGNORE_REVOCATION
@@ -313,7 +313,7 @@ inline stopAs(lease, newState) {
 inline finish(lease) {
   stopAs(lease, ENDED);
   leases[lease].lastCount = 0;
-  leases[lease].hasMet = true;
+  leases[lease].hasIdentified = true;
   leases[lease].isDue = false;
   leases[lease].isRevoked = false;
   leases[lease].isAway = false;
@@ -387,10 +387,10 @@ proctype Holder(byte me) {
   bool choice;
 end:
   do
-  :: d_step { !leases[me].hasMet ->
-      leases[me].hasMet = true;
+  :: d_step { !leases[me].hasIdentified ->
+      leases[me].hasIdentified = true;
       leases[me].isDue = true;
-      printf("the locker of lease %d meets the new master\n", me)
+      printf("the locker of lease %d identifies the new master\n", me)
     }
   :: atomic { me == waiter && EXPECTS_GRANTS(me) ->
       if
@@ -418,7 +418,7 @@ end:
       choose(choice);
       d_step { extend(me, choice); choice = false }
     }
-  :: d_step { leases[me].isReclaiming && leases[me].hasMet ->
+  :: d_step { leases[me].isReclaiming && leases[me].hasIdentified ->
       leases[me].reclaimCopy = (resends > 0 -> leases[me].lastCount : 0);
       life = (leases[me].state == HOLDS -> LASTING : BRIEF);
       putBack(me, leases[me].lastCount, life);
@@ -452,7 +452,7 @@ end:
       :: else -> tellOfLoss(me)
       fi
     }
-#ifdef NO_MEETING_AFTER_RELEASE
+#ifdef NO_IDENTIFICATION_AFTER_RELEASE
   :: d_step { leases[me].state == RELEASED && !leases[me].isReclaiming ->
 #else
   :: d_step { leases[me].state == RELEASED && !leases[me].isReclaiming && MAY_EXTEND(me) ->
@@ -502,7 +502,7 @@ inline takeOver() {
   isPaused = true;
   clockFloor = highest;
   for (i : 0 .. LEASES - 1) {
-    leases[i].hasMet = !IS_LIVE(i);
+    leases[i].hasIdentified = !IS_LIVE(i);
     leases[i].isAway = IS_LIVE(i);
 #ifndef UNCHECKED_COPY
     leases[i].hasAcquireCopy = false;
@@ -584,7 +584,7 @@ init {
     data.counter = 1;
     snapshot.counter = 1;
     for (number : 0 .. LEASES - 1) {
-      leases[number].hasMet = true;
+      leases[number].hasIdentified = true;
 #if defined(PERMITS)
       leases[number].isShared = true;
 #elif defined(READERS)

@@ -1,4 +1,4 @@
-interface Server {
+interface ServerFacts {
   /** Whether the server tells a script who it is. */
   readonly doesIdentify: boolean;
   readonly hasEvictedKeys: boolean;
@@ -9,7 +9,7 @@ interface Server {
  * holdfast notices evictions only under a `volatile-*` policy while few keys have a TTL, and only on
  * a server that says who it is. Among many keys, only LRU spares a lock, because locks are renewed.
  */
-export function evictionRiskOf(policy: string, server: Server): string | undefined {
+export function evictionRiskOf(policy: string, server: ServerFacts): string | undefined {
   if (policy === 'noeviction') return undefined;
   if (!server.doesIdentify || !policy.startsWith('volatile-')) {
     return 'a full Redis can evict a held lock, which holdfast does not notice';

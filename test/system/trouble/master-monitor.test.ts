@@ -1,5 +1,6 @@
-// A pause after a failover counts from the first meeting with the new master. So a locker that
-// wants no lock still meets its masters: when its client has connected, or else every few seconds.
+// A pause after a failover counts from the first identification of the new master. So a locker that
+// wants no lock still identifies its masters: when its client has connected, or else every few
+// seconds.
 
 import {expect} from 'chai';
 import {Locker} from '../../../src/index.ts';
@@ -15,7 +16,7 @@ const CLIENTS: Readonly<Record<string, Partial<VirtualNode> & {readonly count: n
   'of a Cluster': {count: 3, indexOf: (key) => slotOf(key) % 3},
 };
 
-/** Longer than a pause and the time until a quiet locker meets a new master. */
+/** Longer than a pause and the time until a quiet locker identifies a new master. */
 const QUIET_MS = 25_000;
 
 for (const [kind, {count, ...node}] of Object.entries(CLIENTS)) {
@@ -42,7 +43,7 @@ for (const [kind, {count, ...node}] of Object.entries(CLIENTS)) {
       client = new VirtualClient(host, {servers, ...node});
       await clock.advance(100);
       locker = new Locker(client);
-      // A locker meets a master of a Cluster only when it first uses that master.
+      // A locker identifies a master of a Cluster only when it first uses that master.
       if (count > 1) await waitMsOf(locker);
       await clock.advance(100);
     });
@@ -62,7 +63,7 @@ for (const [kind, {count, ...node}] of Object.entries(CLIENTS)) {
       expect(await waitMsOf(locker)).to.be.below(100);
     });
 
-    it('looks out in place of a locker of the same client that has closed', async () => {
+    it('monitors the masters in place of a locker of the same client that has closed', async () => {
       const second = new Locker(client);
       await clock.until(locker.close());
       await clock.advance(2000);

@@ -1,4 +1,4 @@
-import {block} from './block.ts';
+import {stall} from './stall.ts';
 
 /** A lock, or the term of a leader. */
 interface Renewable {
@@ -17,8 +17,8 @@ export function watchRenewal(lock: Renewable): () => boolean {
  * Blocks the event loop until a lock has been renewed or is lost, and returns whether it is held.
  * Only a worker thread can renew a lock meanwhile.
  */
-export function blockUntilRenewed(lock: Renewable): boolean {
+export function stallUntilRenewed(lock: Renewable): boolean {
   const isOver = watchRenewal(lock);
-  while (!isOver()) block(20);
+  while (!isOver()) stall(20);
   return lock.remainingMs > 0;
 }

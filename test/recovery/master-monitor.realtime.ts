@@ -10,8 +10,8 @@ import {sweepOfClients} from '../support/sweeps.ts';
 import {until} from '../support/until.ts';
 
 /**
- * Notes the timers that the look-outs of the calling test set from now on. The same process can
- * still have lockers of earlier tests.
+ * Notes the timers that the master monitors of the calling test set from now on. The same process
+ * can still have lockers of earlier tests.
  */
 function watchTimers(): Disposable & {readonly pending: () => readonly NodeJS.Timeout[]} {
   const isOwn = new AsyncLocalStorage<true>();
@@ -21,7 +21,7 @@ function watchTimers(): Disposable & {readonly pending: () => readonly NodeJS.Ti
     init(_id, type, _triggerId, timer) {
       if (type !== 'Timeout' || !isOwn.getStore()) return;
       const {stack = ''} = new Error('a timer is set');
-      if (stack.includes('recovery/look-out.ts')) timers.push(timer as NodeJS.Timeout);
+      if (stack.includes('recovery/master-monitor.ts')) timers.push(timer as NodeJS.Timeout);
     },
   }).enable();
   const pending = (): NodeJS.Timeout[] =>
@@ -46,7 +46,7 @@ const hasRunScript = async (place: Place): Promise<boolean> =>
   String(await onMasters(place, 'INFO', 'commandstats')).includes('cmdstat_eval');
 
 for (const {topology, start} of places) {
-  describe(`the look-out for a new master of a ${topology}`, () => {
+  describe(`the master monitor of a ${topology}`, () => {
     let place: Place;
 
     before(async () => {

@@ -6,24 +6,24 @@
 -- check/read-pause.lua reads it too.
 --
 --   id         the master that has written the marker
---   metAt      when a locker has first met that master, which has granted no lock before
+--   metAt      when a locker has first identified that master, which has granted no lock before
 --   since      when that master has taken over at the latest, or 0 if there is no sign of that
---   evictedAt  when a meeting has last found evictions that can have reached locks, or 0
---   counts     "<evictions> <flushes> <time>" of a recent meeting, with a `volatile-*` policy
+--   evictedAt  when an identification has last found evictions that can have reached locks, or 0
+--   counts     "<evictions> <flushes> <time>" of a recent call, with a `volatile-*` policy
 --
 -- In a Cluster, a resharding can take the marker to another master. Two rules make up for that:
 --
 --   - A locker keeps a copy of each master's marker: "<id> <metAt> <since> <evictedAt>".
 --   - For a locker that has used the Cluster before, a master is a successor if the locker has not
---     met it, and it was promoted, or has started since that first use.
+--     identified it, and it was promoted, or has started since that first use.
 --
 -- KEYS[1]  the key by which a Cluster or a proxy chooses the server; it is not touched
 -- KEYS[2]  optional: the marker
--- ARGV[1]  the ID of the master that the locker has met at KEYS[1] before, or ""
+-- ARGV[1]  the ID of the master that the locker has identified at KEYS[1] before, or ""
 -- ARGV[2]  how many milliseconds ago the locker has last heard from that master, or ""
 -- ARGV[3]  how many milliseconds ago the locker has last been unable to reach Redis, or ""
--- ARGV[4]  `counts` of the locker's latest meeting with that master, in case there is no marker
--- ARGV[5]  in a Cluster: how many milliseconds ago the locker has first met any master, or ""
+-- ARGV[4]  `counts` of that master's latest reply to the locker, in case there is no marker
+-- ARGV[5]  in a Cluster: how many milliseconds ago the locker first identified any master, or ""
 -- ARGV[6]  in a Cluster: the locker's copies, separated by commas, or ""
 -- Returns  {"master", its ID, its Lua address, for how long it has run, `since`, the present time,
 --          its memory state, `evictedAt`, `counts`, the copy for the locker};
@@ -45,8 +45,8 @@ local REWRITE_MS = 240000
 local RECONNECT_MS = 2000
 -- A server loads its snapshot at least this fast.
 local LOADED_BYTES_PER_MS = 10000
--- A locker that holds a lock meets a `volatile-*` server every few seconds. So with older counts,
--- nobody has held a lock when the keys were evicted.
+-- A locker that holds a lock identifies a `volatile-*` server every few seconds. So with older
+-- counts, nobody has held a lock when the keys were evicted.
 local MAX_COUNTS_AGE_MS = 60000
 -- Unchanged counts get the present time only this often.
 local RECOUNT_MS = 10000
@@ -67,15 +67,15 @@ local function isPredecessor(other)
 end
 
 -- Returns when this master has taken over at the latest. Redis does not say when it was promoted,
--- or when it had loaded its data, so its size and the locker's own experience stand in.
-local function takeoverTime(metAt, hasExperience)
-  if wasPromoted then return metAt end
+-- or when it had loaded its data, so its size and the locker's own history give an estimate.
+local function takeoverTime(identifiedAt, knowsPredecessor)
+  if wasPromoted then return identifiedAt end
   local loadMs = (tonumber(fieldIn(infoOf('memory'), '\nused_memory')) or 0) / LOADED_BYTES_PER_MS
   local servedMs = math.max(0, math.floor(ranMs - loadMs))
-  if not hasExperience then return math.min(metAt, now - servedMs) end
+  if not knowsPredecessor then return math.min(identifiedAt, now - servedMs) end
   local hasRunBesidePredecessor = ranMs > heardAgoMs
-  if hasRunBesidePredecessor then return metAt end
-  return math.min(metAt, now - math.min(servedMs, cutOffAgoMs + RECONNECT_MS))
+  if hasRunBesidePredecessor then return identifiedAt end
+  return math.min(identifiedAt, now - math.min(servedMs, cutOffAgoMs + RECONNECT_MS))
 end
 
 -- Returns the present counts, and whether an eviction since the earlier counts can have reached
@@ -103,12 +103,12 @@ local function latest(field)
   return math.min(now, math.max(tonumber(own[field]) or 0, tonumber(copy[field]) or 0))
 end
 
-local metAt = math.min(now, tonumber(own[2]) or now, tonumber(copy[2]) or now)
+local identifiedAt = math.min(now, tonumber(own[2]) or now, tonumber(copy[2]) or now)
 local since, evictedAt = latest(3), latest(4)
 local isNewToCluster = copies ~= '' and not copy[1] and (wasPromoted or ranMs < clusterUsedMs)
-local hasExperience = isPredecessor(knownId) or isNewToCluster
-if hasExperience or isPredecessor(marker[1]) then
-  since = math.max(since, takeoverTime(metAt, hasExperience))
+local knowsPredecessor = isPredecessor(knownId) or isNewToCluster
+if knowsPredecessor or isPredecessor(marker[1]) then
+  since = math.max(since, takeoverTime(identifiedAt, knowsPredecessor))
 end
 
 local memoryState, evictions, flushes = readMemoryState()
@@ -126,9 +126,9 @@ if markerKey and not marker.err then
     -- because a server that is out of memory refuses HSET as the first write.
     redis.pcall('DEL', markerKey)
     redis.pcall('HSET', markerKey,
-      'id', id, 'metAt', metAt, 'since', since, 'evictedAt', evictedAt, 'counts', counts)
+      'id', id, 'metAt', identifiedAt, 'since', since, 'evictedAt', evictedAt, 'counts', counts)
     if needsTtl then redis.pcall('PEXPIRE', markerKey, ttlMs) end
   end
 end
-local newCopy = string.format('%s %.0f %.0f %.0f', id, metAt, since, evictedAt)
+local newCopy = string.format('%s %.0f %.0f %.0f', id, identifiedAt, since, evictedAt)
 return {'master', id, tostring(redis), ranMs, since, now, memoryState, evictedAt, counts, newCopy}

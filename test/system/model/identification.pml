@@ -1,14 +1,14 @@
 /*
- * How the lockers of a Cluster learn of a takeover while hash slots move: meeting.ts, known-masters.ts and meet-master.lua.
+ * How the lockers of a Cluster learn of a takeover while hash slots move: identify-masters.ts, known-masters.ts and identify-master.lua.
  * recovery.pml begins where this model ends, at a locker that has recognised a successor.
  *
  * There are two shards, and the lock lies on the first. Each marker has a slot of its own, which moves at any moment, together with
- * the marker. A successor was promoted or has restarted, and has the markers of its shard or none. A meeting is one step. There is no
+ * the marker. A successor was promoted or has restarted, and has the markers of its shard or none. An identification is one step. There is no
  * clock: the pause of a successor lasts until the next takeover.
  *
  * Claims:
- *   - a locker that has met any master before a takeover is granted no lock by the successor;
- *   - nor is any other locker, if such a locker has met the successor since the last move of a slot.
+ *   - a locker that has identified any master before a takeover is granted no lock by the successor;
+ *   - nor is any other locker, if such a locker has identified the successor since the last move of a slot.
  *
  * Options: TAKEOVERS and MOVES limit the size. Each of the others breaks one rule.
  */
@@ -31,18 +31,18 @@ typedef Marker {
 }
 
 typedef Locker {
-  byte metAt[MARKERS];  /* the master that it has last met at each marker */
-  bool hasCopy[IDS];    /* it has met that master */
+  byte identifiedAt[MARKERS];  /* the master that it has last identified at each marker */
+  bool hasCopy[IDS];    /* it has identified that master */
   bool hasSince[IDS];   /* its copy says that the master has taken over */
   bool hasMetAny;
-  bool isOlder          /* its first meeting was before the latest takeover */
+  bool isOlder          /* its first identification was before the latest takeover */
 }
 
 Marker markers[MARKERS];
 Locker lockers[LOCKERS];
 byte masters[2] = {2, 1};
 bool wasPromoted;       /* of the master of the first shard */
-bool isShared;          /* for the claims: an older locker has met the successor since the last move */
+bool isShared;          /* for the claims: an older locker has identified the successor since the last move */
 byte takeovers = TAKEOVERS, moves = MOVES;
 hidden byte i, route, id, since;
 
@@ -67,16 +67,16 @@ hidden byte i, route, id, since;
 #endif
 
 /* A sign of a predecessor causes no pause on a master that has run for long and was not promoted. */
-inline meet(me, onShard) {
+inline identify(me, onShard) {
   route = MARKERS;
   for (i : 0 .. MARKERS - 1) { route = (route == MARKERS && SHARD_OF(i) == onShard -> i : route) }
   id = masters[onShard];
   since = (markers[route].id == id && markers[route].hasSince) || COPY_HAS_SINCE(me) ||
-    (IS_SUCCESSOR(id) && (IS_OTHER(lockers[me].metAt[route]) || IS_OTHER(markers[route].id) || IS_NEW_TO_CLUSTER(me)));
-  printf("locker %d meets master %d at marker %d, and finds a takeover: %d\n", me, id, route, since);
+    (IS_SUCCESSOR(id) && (IS_OTHER(lockers[me].identifiedAt[route]) || IS_OTHER(markers[route].id) || IS_NEW_TO_CLUSTER(me)));
+  printf("locker %d identifies master %d at marker %d, and finds a takeover: %d\n", me, id, route, since);
   markers[route].id = id;
   markers[route].hasSince = since;
-  lockers[me].metAt[route] = id;
+  lockers[me].identifiedAt[route] = id;
   lockers[me].hasCopy[id] = true;
   lockers[me].hasSince[id] = lockers[me].hasSince[id] || since;
   lockers[me].hasMetAny = true;
@@ -87,12 +87,12 @@ active [LOCKERS] proctype Process() {
 end:
   do
   :: d_step {
-      meet(_pid, 0);
+      identify(_pid, 0);
       assert(lockers[_pid].hasSince[id] || !(lockers[_pid].isOlder || isShared))
     }
-  :: d_step { meet(_pid, 1) }
+  :: d_step { identify(_pid, 1) }
 #ifdef GUEST_WITHOUT_MARKER
-  /* A key that moves to the first shard leads there too. Without this option, that is a meeting like the one above. */
+  /* A key that moves to the first shard leads there too. Without this option, that is an identification like the one above. */
   :: d_step { lockers[_pid].hasCopy[masters[0]] = true }
 #endif
   od

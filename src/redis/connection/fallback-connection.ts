@@ -18,7 +18,7 @@ const RETRY_PAUSE_MS = 250;
 /** How long the connection is kept after its last use. */
 const LINGER_MS = 10_000;
 
-export class StandIn {
+export class FallbackConnection {
   readonly #application: AdaptedClient;
   readonly #connection: OwnConnection;
   readonly #ready: Promise<unknown>;

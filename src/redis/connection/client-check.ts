@@ -16,7 +16,7 @@ const TOLERANCE_MS = 100;
  * promptly, lead to a master, and be ready for commands. At most one question is unanswered at any
  * time.
  */
-export class RecoveryCheck {
+export class ClientCheck {
   readonly #client: AdaptedClient;
   readonly #trouble: Trouble;
   readonly #key: string;

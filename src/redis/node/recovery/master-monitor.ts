@@ -1,7 +1,7 @@
-// Meets the masters of a client while no lock is wanted. Redis does not say when it was promoted, so
-// a pause counts from the first meeting, and a quiet service would otherwise wait for a failover that
-// is long past. A locker that has met its master also recognises the next master as a successor, even
-// if that successor starts empty.
+// Identifies the masters of a client while no lock is wanted. Redis does not say when it was
+// promoted, so a pause counts from the first identification, and a quiet service would otherwise
+// wait for a failover that is long past. A locker that has identified its master also recognises
+// the next master as a successor, even if that successor starts empty.
 //
 // A client of one connection says when it has connected. The other clients do not, and a Cluster can
 // change its masters without closing a connection, so those clients are asked every few seconds.
@@ -21,16 +21,16 @@ const POLL_MS = 5000;
 /** A client keeps each request to a silent server, so the time between polls doubles up to this. */
 const MAX_POLL_MS = 300_000;
 
-/** One locker looks out for all lockers of its client. */
+/** One locker monitors the masters for all lockers of its client. */
 const watched = new WeakSet<KnownMasters>();
 
-export class LookOut {
+export class MasterMonitor {
   readonly #node: Node;
-  /** The key for the first meeting, which a Redis user who may lock is allowed to name. */
+  /** The key for the first identification, which a Redis user who may lock is allowed to name. */
   readonly #firstKey: string;
   #state: 'idle' | 'watching' | 'closed' = 'idle';
   #stopListening: (() => void) | undefined;
-  #cancelLook: (() => void) | undefined;
+  #cancelPoll: (() => void) | undefined;
   #pollMs = POLL_MS;
 
   constructor(node: Node, keyPrefix: string) {
@@ -38,7 +38,7 @@ export class LookOut {
     this.#firstKey = `${keyPrefix}recovery`;
   }
 
-  /** Begins to look out, unless another locker does. A client over HTTP pays for each request. */
+  /** Begins to monitor, unless another locker does. A client over HTTP pays for each request. */
   start(): void {
     const {client, knownMasters} = this.#node;
     if (this.#state !== 'idle' || client.own === undefined || watched.has(knownMasters)) return;
@@ -46,10 +46,10 @@ export class LookOut {
     watched.add(knownMasters);
     this.#stopListening = client.own.onClientConnected?.(() => {
       knownMasters.reconnected();
-      inBackground(this.#look(0));
+      inBackground(this.#poll(0));
     });
-    if (knownMasters.version === 0) this.#lookIn(0);
-    else if (this.#isPolling) this.#lookIn(POLL_MS);
+    if (knownMasters.version === 0) this.#pollIn(0);
+    else if (this.#isPolling) this.#pollIn(POLL_MS);
   }
 
   close(): void {
@@ -66,36 +66,36 @@ export class LookOut {
     this.#state = 'idle';
     watched.delete(this.#node.knownMasters);
     this.#stopListening?.();
-    this.#cancelLook?.();
+    this.#cancelPoll?.();
   }
 
-  #lookIn(ms: number): void {
-    this.#cancelLook?.();
-    this.#cancelLook = idleTimeout(() => inBackground(this.#look(POLL_MS)), ms);
+  #pollIn(ms: number): void {
+    this.#cancelPoll?.();
+    this.#cancelPoll = idleTimeout(() => inBackground(this.#poll(POLL_MS)), ms);
   }
 
-  /** Meets each master that has not been heard for `silentMs`. */
-  async #look(silentMs: number): Promise<void> {
+  /** Identifies each master that has not been heard for `silentMs`. */
+  async #poll(silentMs: number): Promise<void> {
     const node = this.#node;
     const isClosed = node.client.refusal?.() !== undefined;
     // A timer would keep a locker that nobody closes in memory for ever.
     if (isClosed && this.#isPolling) return this.#stop();
 
     const canAsk = !isClosed && node.client.own?.isClientConnecting() === false;
-    const keys = canAsk ? this.#keysToMeet(silentMs) : [];
-    const meetings = keys.map((key) => node.serverOf(key).masterCheck.lookOut(key));
+    const keys = canAsk ? this.#keysToIdentify(silentMs) : [];
+    const identifications = keys.map((key) => node.serverOf(key).masterCheck.identifyAhead(key));
     const replyCodes = new Set(
-      (await Promise.allSettled(meetings)).flatMap((result) =>
+      (await Promise.allSettled(identifications)).flatMap((result) =>
         'reason' in result && result.reason instanceof NodeError ? [result.reason.replyCode] : [],
       ),
     );
     const isSilent = replyCodes.has(undefined);
     this.#pollMs = isSilent ? Math.min(2 * this.#pollMs, MAX_POLL_MS) : POLL_MS;
     const goesOn = this.#isPolling || replyCodes.has('LOADING');
-    if (this.#state === 'watching' && goesOn) this.#lookIn(this.#pollMs);
+    if (this.#state === 'watching' && goesOn) this.#pollIn(this.#pollMs);
   }
 
-  #keysToMeet(silentMs: number): readonly string[] {
+  #keysToIdentify(silentMs: number): readonly string[] {
     const {client, knownMasters: known} = this.#node;
     if (known.anonymousAt > -Infinity || known.areIdsMeaningless) return [];
     // The client of a Cluster would have to connect to masters that the application never uses.

@@ -1,42 +1,45 @@
-// A meeting asks the masters of one server who they are, and whether they have taken over. The
-// other half is lua/recovery/meet-master.lua.
+// An identification asks the masters of one server who they are, and whether they have taken over.
+// The other half is lua/recovery/identify-master.lua.
 //
 // Only a key that has led to one master and now leads to another shows a takeover, because a proxy
-// has several masters at once. So each known master is met again by the route that has led to it.
-// A resharding changes where a route leads, so the script has further rules for a Cluster.
+// has several masters at once. So each known master is identified again by the route that has led
+// to it. A resharding changes where a route leads, so the script has further rules for a Cluster.
 
 import {NodeError} from '../../../errors.ts';
 import {masterMarkerKey} from '../../../protocol/keys.ts';
-import {NO_EXPERIENCE, parseIntroduction} from '../../../protocol/recovery.ts';
+import {NO_HISTORY, parseIdentity} from '../../../protocol/recovery.ts';
 import {waitForLookUp} from '../../clients/cluster/look-up-wait.ts';
 import {consequenceOf, isAnswer} from '../../errors/explain.ts';
 import type {Script} from '../../script.ts';
-import {meetMaster} from '../../scripts.generated.ts';
+import {identifyMaster} from '../../scripts.generated.ts';
 import type {Node} from '../node.ts';
 import {runOn} from '../single-calls.ts';
 import {firstMarkersOf, markersBeside} from './cluster-markers.ts';
 import type {KnownMaster, Route} from './known-masters.ts';
 
-/** A pending meeting counts as an attempt to use the server, so it ends early unless a call waits. */
+/**
+ * A pending identification counts as an attempt to use the server, so it ends early unless a call
+ * waits.
+ */
 const TIMEOUTS_MS: Readonly<Record<Occasion, number>> = {
   refusal: 10_000,
   eviction: 10_000,
   call: 2000,
-  'look-out': 2000,
+  monitor: 2000,
 };
 
 /** Each of a few shards behind one server is likely to have one of so many markers. */
 const MAX_MARKERS_OF_SERVER = 16;
 
 /** A script without a hash is sent as text, so no `NOSCRIPT` lets a later call overtake it. */
-const AS_TEXT: Script = {...meetMaster, sha1: ''};
+const AS_TEXT: Script = {...identifyMaster, sha1: ''};
 
 /**
- * Why a meeting takes place. `refusal`: an unknown master has refused a call. `eviction`: a known
- * master has done so because of its memory. `call`: a call goes with the meeting.
- * `look-out`: no call is waiting.
+ * Why an identification takes place. `refusal`: an unknown master has refused a call. `eviction`: a
+ * known master has done so because of its memory. `call`: a call goes with the identification.
+ * `monitor`: no call is waiting.
  */
-export type Occasion = 'refusal' | 'eviction' | 'call' | 'look-out';
+export type Occasion = 'refusal' | 'eviction' | 'call' | 'monitor';
 
 /** Returns the known masters of the server that has a key. */
 export function knownMastersAt(node: Node, key: string): readonly KnownMaster[] {
@@ -45,12 +48,12 @@ export function knownMastersAt(node: Node, key: string): readonly KnownMaster[] 
 }
 
 /**
- * Meets the master of a key, and the known masters of the same server.
+ * Identifies the master of a key, and the known masters of the same server.
  *
  * @param refusingId the master that has refused a call for that key, if one has.
  * @throws {NodeError} if the master of the key does not reply.
  */
-export async function meet(
+export async function identifyMasters(
   node: Node,
   key: string,
   occasion: Occasion,
@@ -65,7 +68,8 @@ export async function meet(
   const known = knownMastersAt(node, key);
   const earlier = known.find((master) => master.route.key === firstKeyOf(node, route));
   const others = known.filter((master) => master !== earlier);
-  // A predecessor is met first, or its successor would be known without its pause for a moment.
+  // A predecessor is identified first, or its successor would be known without its pause for a
+  // moment.
   if (others.length > 0) {
     await Promise.all(
       others.map((each) => ask(node, occasion, each.route, each).catch(unlessAnswer)),
@@ -80,9 +84,9 @@ export async function meet(
   const mayHaveNewMarker = isCluster && route.markerKey !== undefined;
   if (isKeyNeeded || mayHaveNewMarker) await ask(node, occasion, route, earlier);
 
-  // The worker thread can learn of the predecessor while its first meeting is under way.
+  // The worker thread can learn of the predecessor while its first identification is under way.
   const hasMissedMaster = known.length === 0 && knownMastersAt(node, key).length > 1;
-  if (hasMissedMaster) return meet(node, key, occasion, refusingId);
+  if (hasMissedMaster) return identifyMasters(node, key, occasion, refusingId);
 
   const isStillUnknown = refusingId !== undefined && !node.knownMasters.get(refusingId);
   if (isCluster && isStillUnknown) await ask(node, occasion, await routeTo(refusingId, node, key));
@@ -112,10 +116,10 @@ async function routeTo(id: string, node: Node, key: string): Promise<Route> {
   const {client, knownMasters} = node;
   if (!knownMasters.isMarkerAllowed) return {key, markerKey: undefined};
   const ifThere = async (marker: string): Promise<string> => {
-    const reply = await runOn(node, meetMaster, [marker], NO_EXPERIENCE, TIMEOUTS_MS.refusal, {
+    const reply = await runOn(node, identifyMaster, [marker], NO_HISTORY, TIMEOUTS_MS.refusal, {
       isTest: true,
     });
-    if (Object(parseIntroduction(reply)).id === id) return marker;
+    if (Object(parseIdentity(reply)).id === id) return marker;
     throw new Error('the marker lies on another master');
   };
   const beside = markersBeside(key, client).take(MAX_MARKERS_OF_SERVER);
@@ -137,12 +141,12 @@ async function ask(
   earlier?: KnownMaster,
 ): Promise<void> {
   const known = node.knownMasters;
-  const script = occasion === 'call' || occasion === 'refusal' ? AS_TEXT : meetMaster;
+  const script = occasion === 'call' || occasion === 'refusal' ? AS_TEXT : identifyMaster;
   const askBy = async ({key, markerKey}: Route): Promise<void> => {
     const keys = markerKey === undefined ? [key] : [key, markerKey];
-    const args = experienceWith(node, {key, markerKey}, earlier);
+    const args = historyWith(node, {key, markerKey}, earlier);
     const learn = (reply: readonly unknown[]): void =>
-      known.met(parseIntroduction(reply), {key, markerKey}, earlier);
+      known.identified(parseIdentity(reply), {key, markerKey}, earlier);
     const options = {isTest: true, onLateReply: learn};
     learn(await runOn(node, script, keys, args, TIMEOUTS_MS[occasion], options));
   };
@@ -162,7 +166,7 @@ async function ask(
 }
 
 /** Returns the arguments of the script: what this process has seen of the server so far. */
-function experienceWith(
+function historyWith(
   node: Node,
   {key, markerKey}: Route,
   earlier: KnownMaster | undefined,
