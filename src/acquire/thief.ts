@@ -97,7 +97,7 @@ export class Thief implements WaitingThief {
       closing: ended,
     });
     if (quorum.overlapsEveryQuorum(countOf(answers, (reply) => reply === REPLY.wanted)))
-      lease.wanted();
+      lease.theft.wanted();
   }
 
   /**
