@@ -9,8 +9,8 @@
 // because the newest caller must win; see lua/include/steal/thieves.lua.
 
 import {Deadline} from '../common/time/deadline.ts';
-import {LockLostError, NodeError, QuorumError} from '../errors.ts';
-import {askNodes, type Question, haveReplied} from '../lease/ask-nodes.ts';
+import {LockLostError, QuorumError} from '../errors.ts';
+import {askNodes, errorsIn, type Question, haveReplied} from '../lease/ask-nodes.ts';
 import type {Lease} from '../lease/lease.ts';
 import type {Quorum} from '../lease/quorum.ts';
 import type {Retries} from '../lease/retries.ts';
@@ -114,7 +114,7 @@ export class Thief implements WaitingThief {
       graceMs: () => 0,
     });
     if (!haveReplied(replies, needed)) {
-      const errors = replies.filter((reply) => reply instanceof NodeError);
+      const errors = errorsIn(replies);
       const error: unknown = new QuorumError([resource], 'Could not steal', errors, nodes.size);
       if (!retries.isTemporary(error)) throw error;
     }

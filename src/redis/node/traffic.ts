@@ -5,7 +5,6 @@
 // more, because the server still has to do the work.
 
 import {OrderedList, type ListLink} from '../../common/collections/ordered-list.ts';
-import type {Delivery} from './delivery/delivery.ts';
 import type {ScriptCall} from './script-call.ts';
 
 /** What a server had to do just after a call was sent to it. */
@@ -17,8 +16,8 @@ interface Demand {
 }
 
 /** The entry of one call. */
-export class Flight implements Demand {
-  readonly link: ListLink<Delivery>;
+export class Flight<Call = unknown> implements Demand {
+  readonly link: ListLink<Call>;
   readonly keys: number;
   /** The number of locks in its attempts. */
   readonly size: number;
@@ -26,7 +25,7 @@ export class Flight implements Demand {
   readonly work: number;
   readonly sentAt: number;
 
-  constructor({link, keys, size, load, work, sentAt}: Flight) {
+  constructor({link, keys, size, load, work, sentAt}: Flight<Call>) {
     this.link = link;
     this.keys = keys;
     this.size = size;
@@ -41,9 +40,10 @@ export interface Sample extends Demand {
   readonly tookMs: number;
 }
 
-export class Traffic {
+/** `Call` is the `Delivery` of each call, which most readers of the traffic need not know. */
+export class Traffic<Call = unknown> {
   /** The calls that have not ended, oldest first. */
-  readonly pending: OrderedList<Delivery> = new OrderedList();
+  readonly pending: OrderedList<Call> = new OrderedList();
   /** The first key of the latest call. On a Cluster, a key is the only way to name a server. */
   latestKey = '';
   /** The number of locks in the attempts for whose reply somebody waits. */
@@ -76,7 +76,7 @@ export class Traffic {
   }
 
   /** Enters a new call. `ended` must follow, once. */
-  started(delivery: Delivery, {firstKey, args, attempts}: ScriptCall, now: number): Flight {
+  started(delivery: Call, {firstKey, args, attempts}: ScriptCall, now: number): Flight<Call> {
     const keys = Number(args[0]);
     const link = this.pending.add(delivery);
     this.latestKey = firstKey;
@@ -86,7 +86,7 @@ export class Traffic {
   }
 
   /** Notes that nobody waits for the reply to a call any more. */
-  ended({link, keys, size}: Flight): void {
+  ended({link, keys, size}: Flight<Call>): void {
     this.pending.remove(link);
     this.awaited -= size;
     this.#work -= keys;

@@ -5,6 +5,7 @@
 // has several masters at once. So each known master is identified again by the route that has led
 // to it. A resharding changes where a route leads, so the script has further rules for a Cluster.
 
+import type {Clock} from '../../../common/time/clock.ts';
 import {NodeError} from '../../../errors.ts';
 import {masterMarkerKey} from '../../../protocol/keys.ts';
 import {NO_HISTORY, parseIdentity} from '../../../protocol/recovery.ts';
@@ -12,10 +13,10 @@ import {waitForLookUp} from '../../clients/cluster/look-up-wait.ts';
 import {consequenceOf, isAnswer} from '../../errors/explain.ts';
 import type {Script} from '../../script.ts';
 import {identifyMaster} from '../../scripts.generated.ts';
-import type {Node} from '../node.ts';
+import type {CallTarget} from '../script-call.ts';
 import {runOn} from '../single-calls.ts';
 import {firstMarkersOf, markersBeside} from './cluster-markers.ts';
-import type {KnownMaster, Route} from './known-masters.ts';
+import type {KnownMaster, KnownMasters, Route} from './known-masters.ts';
 
 /**
  * A pending identification counts as an attempt to use the server, so it ends early unless a call
@@ -41,8 +42,16 @@ const AS_TEXT: Script = {...identifyMaster, sha1: ''};
  */
 export type Occasion = 'refusal' | 'eviction' | 'call' | 'monitor';
 
+/** What the identification of masters needs of a `Node`. */
+export interface NodeOfMasters extends CallTarget {
+  readonly clock: Clock;
+  readonly knownMasters: KnownMasters;
+  /** Returns the same object for all keys of one server. */
+  serverOf(key: string): {readonly outage: {readonly failedAt: number}};
+}
+
 /** Returns the known masters of the server that has a key. */
-export function knownMastersAt(node: Node, key: string): readonly KnownMaster[] {
+export function knownMastersAt(node: NodeOfMasters, key: string): readonly KnownMaster[] {
   const server = node.serverOf(key);
   return node.knownMasters.all.filter(({route}) => node.serverOf(route.key) === server);
 }
@@ -54,7 +63,7 @@ export function knownMastersAt(node: Node, key: string): readonly KnownMaster[] 
  * @throws {NodeError} if the master of the key does not reply.
  */
 export async function identifyMasters(
-  node: Node,
+  node: NodeOfMasters,
   key: string,
   occasion: Occasion,
   refusingId?: string,
@@ -97,14 +106,14 @@ function unlessAnswer(error: unknown): void {
   if (!(error instanceof NodeError && isAnswer(error))) throw error;
 }
 
-function routeFor({client, knownMasters}: Node, key: string): Route {
+function routeFor({client, knownMasters}: NodeOfMasters, key: string): Route {
   if (client.isCluster !== true) return {key, markerKey: masterMarkerKey()};
   const [markerKey] = knownMasters.isMarkerAllowed ? markersBeside(key, client) : [];
   return {key, markerKey};
 }
 
 /** Returns the key that chooses the master. In a Cluster, a script has only one hash slot. */
-const firstKeyOf = ({client}: Node, {key, markerKey = key}: Route): string =>
+const firstKeyOf = ({client}: NodeOfMasters, {key, markerKey = key}: Route): string =>
   client.isCluster === true ? markerKey : key;
 
 /**
@@ -112,7 +121,7 @@ const firstKeyOf = ({client}: Node, {key, markerKey = key}: Route): string =>
  * the server is a proxy for several shards, as with Redis Enterprise, or the key is moving to
  * another server.
  */
-async function routeTo(id: string, node: Node, key: string): Promise<Route> {
+async function routeTo(id: string, node: NodeOfMasters, key: string): Promise<Route> {
   const {client, knownMasters} = node;
   if (!knownMasters.isMarkerAllowed) return {key, markerKey: undefined};
   const ifThere = async (marker: string): Promise<string> => {
@@ -135,7 +144,7 @@ function unlessSilent({errors}: AggregateError): undefined {
 }
 
 async function ask(
-  node: Node,
+  node: NodeOfMasters,
   occasion: Occasion,
   route: Route,
   earlier?: KnownMaster,
@@ -167,7 +176,7 @@ async function ask(
 
 /** Returns the arguments of the script: what this process has seen of the server so far. */
 function historyWith(
-  node: Node,
+  node: NodeOfMasters,
   {key, markerKey}: Route,
   earlier: KnownMaster | undefined,
 ): string[] {

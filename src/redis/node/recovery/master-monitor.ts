@@ -13,8 +13,9 @@
 import {inBackground} from '../../../common/async/background.ts';
 import {idleTimeout} from '../../../common/time/timers.ts';
 import {NodeError} from '../../../errors.ts';
-import type {Node} from '../node.ts';
+import type {AdaptedClient} from '../../clients/client.ts';
 import type {KnownMasters} from './known-masters.ts';
+import type {MasterCheck} from './master-check.ts';
 
 const POLL_MS = 5000;
 
@@ -24,8 +25,14 @@ const MAX_POLL_MS = 300_000;
 /** One locker monitors the masters for all lockers of its client. */
 const watched = new WeakSet<KnownMasters>();
 
+interface MonitoredNode {
+  readonly client: AdaptedClient;
+  readonly knownMasters: KnownMasters;
+  serverOf(key: string): {readonly masterCheck: Pick<MasterCheck, 'identifyAhead'>};
+}
+
 export class MasterMonitor {
-  readonly #node: Node;
+  readonly #node: MonitoredNode;
   /** The key for the first identification, which a Redis user who may lock is allowed to name. */
   readonly #firstKey: string;
   #state: 'idle' | 'watching' | 'closed' = 'idle';
@@ -33,7 +40,7 @@ export class MasterMonitor {
   #cancelPoll: (() => void) | undefined;
   #pollMs = POLL_MS;
 
-  constructor(node: Node, keyPrefix: string) {
+  constructor(node: MonitoredNode, keyPrefix: string) {
     this.#node = node;
     this.#firstKey = `${keyPrefix}recovery`;
   }
