@@ -7,6 +7,8 @@
 //
 // An extension for no time changes no TTL, and so only verifies that the token owns the lock.
 // extension.ts sends the requests.
+//
+// Main test: test/system/simulation/extension.test.ts
 
 import {repairing} from '../modes/operations.ts';
 import {REPLY} from '../protocol/replies.ts';

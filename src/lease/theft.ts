@@ -5,6 +5,8 @@
 //   stolen    the lock went to a thief
 //
 // With several nodes, one node's word is not enough, so this class counts the nodes.
+//
+// Main test: test/lock/steal.test.ts
 
 import {countNodes, hasNode, NO_NODES, withNode} from '../redis/requests/node-set.ts';
 import type {Lease} from './lease.ts';

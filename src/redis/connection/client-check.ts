@@ -1,3 +1,5 @@
+// Main test: test/redis/connection-chooser.test.ts
+
 import {inBackground} from '../../common/async/background.ts';
 import type {AdaptedClient, Trouble} from '../clients/client.ts';
 import {roleOf} from '../clients/shared/role.ts';

@@ -2,6 +2,8 @@
 //
 //   connecting ──▶ connected ── it breaks ──────────────────────▶ spent
 //        └───────▶ failed: requests get the reason ── 250 ms ───▶ spent
+//
+// Main test: test/redis/connection-chooser.test.ts
 
 import {inBackground} from '../../common/async/background.ts';
 import {within} from '../../common/time/within.ts';
