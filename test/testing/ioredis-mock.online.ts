@@ -9,6 +9,7 @@ import {Locker} from '../../src/index.ts';
 import {Redlock} from '../../src/redlock/index.ts';
 import {supportIoredisMock} from '../../src/testing/index.ts';
 import * as utilities from '../../src/utilities/index.ts';
+import {expectMembers} from '../support/clients/expect-members.ts';
 import {namesOf} from '../support/listed.ts';
 import {read} from '../support/pages/pages.ts';
 import {until} from '../support/until.ts';
@@ -40,6 +41,23 @@ for (const version of MOCK_VERSIONS) {
       mock.timers.reset();
       await Promise.all([locker.close({waitMs: 0}), other.close({waitMs: 0})]);
       Reflect.deleteProperty(globalThis, IOREDIS_MOCK_HOOK);
+    });
+
+    it('has the undocumented members that holdfast uses', () => {
+      const entries = 'testing/ioredis-mock/mock-entries.ts';
+
+      expectMembers({mock: new Mock({port, keyPrefix: 'app:'})}, [
+        ['mock.keyData', 'string', 'redis/clients/ioredis-mock.ts'],
+        ['mock.channels', 'object', 'testing/ioredis-mock/support.ts'],
+        ['mock.options.keyPrefix', 'string', entries],
+        ['mock.data.get', 'function', entries],
+        ['mock.data.set', 'function', entries],
+        ['mock.data.delete', 'function', entries],
+        ['mock.data.has', 'function', entries],
+        ['mock.data.keys', 'function', entries],
+        ['mock.expires.get', 'function', entries],
+        ['mock.expires.set', 'function', entries],
+      ]);
     });
 
     it('is refused without the set-up, by an error that has the lines of the guide', () => {

@@ -1,5 +1,5 @@
-// The adapters read these members of a client, which its library may rename in any version. No call
-// would fail then, but locks would be unsafe. `npm run test:peers` runs this file with new clients.
+// What the adapters conclude from the state of a client. If a release changed the meaning of that
+// state, no call would fail, but locks would be unsafe. undocumented-members.test.ts checks the names.
 import {clientOf} from '../../../src/redis/clients/index.ts';
 import {expect} from 'chai';
 
