@@ -85,5 +85,5 @@ function repair(lease: Lease, {outcome, replies}: Vote, node: number, takeovers:
   // A release by force reaches the nodes one after the other, and must not be undone meanwhile.
   if (lease.theft.isRevokedOn(node)) return;
   const reclaim = lease.reclaims.inPlaceOfRepair(takeovers);
-  lease.claim.askNode(node, reclaim ?? repairing(lease.mode, lease.fences.last), lease.rules());
+  lease.claim.askNode(node, reclaim ?? repairing(lease.mode, lease.fences.highest), lease.rules());
 }

@@ -6,22 +6,22 @@ import type {Grant} from '../protocol/notification.ts';
 
 export class Fences {
   readonly #isExclusive: boolean;
-  #last: number;
+  #highest: number;
   #successors = 0;
 
-  constructor({isExclusive}: Mode, last: number) {
+  constructor({isExclusive}: Mode, highest: number) {
     this.#isExclusive = isExclusive;
-    this.#last = last;
+    this.#highest = highest;
   }
 
   /** The fencing token of the present holder. Readers who share a lock can have the same one. */
   get current(): number {
-    return this.#isExclusive ? this.#last - this.#successors : this.#last;
+    return this.#isExclusive ? this.#highest - this.#successors : this.#highest;
   }
 
   /** The largest fencing token that Redis has issued for the lease. */
-  get last(): number {
-    return this.#last;
+  get highest(): number {
+    return this.#highest;
   }
 
   /** How many more callers of this process can have the lease, one after the other. */
@@ -29,8 +29,8 @@ export class Fences {
     return this.#successors;
   }
 
-  issued({lastFence, holders}: Grant): void {
-    this.#last = lastFence;
+  accept({lastFence, holders}: Grant): void {
+    this.#highest = lastFence;
     this.#successors = holders - 1;
   }
 

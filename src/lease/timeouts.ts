@@ -6,7 +6,7 @@
 //   │◀────── timeoutMs, 15 s ──────▶│
 //   │◀────── maxTimeoutMs, 25 s ────────────────────────▶│
 //
-// The timeout grows only once, because a server that keeps crashing or evicting pauses without end.
+// The timeout grows only once, because a server that keeps crashing would pause without end.
 
 import type {Clock} from '../common/time/clock.ts';
 import {Deadline, type Grace} from '../common/time/deadline.ts';

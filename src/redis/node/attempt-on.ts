@@ -33,20 +33,21 @@ export function attemptOn(
 
   return new Promise((resolve, reject) => {
     const heldAt = node.clock.now();
-    let hasLeft = false;
+    let isOver = false;
     server.throttle.holdBack({
       deadline: heldAt + Math.min(timeoutMs, maxHeldMs),
+      // The call goes to one node and is no vote, so nobody needs to hear of its delay.
       delayedAt: -Infinity,
       size,
-      isOver: () => hasLeft,
+      isOver: () => isOver,
       couldGetQuorum: () => true,
       delayed: () => {},
       send(now) {
-        hasLeft = true;
+        isOver = true;
         resolve(send(heldAt + timeoutMs - now));
       },
       refuse(error) {
-        hasLeft = true;
+        isOver = true;
         reject(error);
       },
     });

@@ -1,9 +1,11 @@
-// An identification asks the masters of one server who they are, and whether they have taken over.
-// The other half is lua/recovery/identify-master.lua.
+// An identification asks the masters at one address who they are, and whether they have taken over.
+// That is one master, unless the address is a proxy. The other half is
+// lua/recovery/identify-master.lua, which keeps the answer in a key for all processes: the marker.
 //
 // Only a key that has led to one master and now leads to another shows a takeover, because a proxy
-// has several masters at once. So each known master is identified again by the route that has led
-// to it. A resharding changes where a route leads, so the script has further rules for a Cluster.
+// has several masters at once. So each known master is identified again by its route, which is the
+// key that has led to it. A resharding changes where a route leads, so the script has further rules
+// for a Cluster.
 
 import type {Clock} from '../../../common/time/clock.ts';
 import {NodeError} from '../../../errors.ts';
@@ -19,8 +21,8 @@ import {firstMarkersOf, markersBeside} from './cluster-markers.ts';
 import type {KnownMaster, KnownMasters, Route} from './known-masters.ts';
 
 /**
- * A pending identification counts as an attempt to use the server, so it ends early unless a call
- * waits.
+ * A pending identification can make a silent server count as down. So it gets a long timeout only
+ * if a refused call is waiting for it.
  */
 const TIMEOUTS_MS: Readonly<Record<Occasion, number>> = {
   refusal: 10_000,
@@ -29,7 +31,7 @@ const TIMEOUTS_MS: Readonly<Record<Occasion, number>> = {
   monitor: 2000,
 };
 
-/** Each of a few shards behind one server is likely to have one of so many markers. */
+/** If a proxy has a few shards, each shard is likely to have one of this many markers. */
 const MAX_MARKERS_OF_SERVER = 16;
 
 /** A script without a hash is sent as text, so no `NOSCRIPT` lets a later call overtake it. */
@@ -81,11 +83,11 @@ export async function identifyMasters(
   // moment.
   if (others.length > 0) {
     await Promise.all(
-      others.map((each) => ask(node, occasion, each.route, each).catch(unlessAnswer)),
+      others.map((each) => ask(node, occasion, each.route, each).catch(ignoreErrorReply)),
     );
   }
-  // A takeover explains a refusal. A new route has no predecessor, so it would take a master that
-  // has restarted once more meanwhile for a further master behind a proxy.
+  // A takeover explains a refusal, so the key itself is not asked then. If the master had restarted
+  // once more meanwhile, that new route would show it as a further master behind a proxy.
   const hasTakenOver = others.some(({id}) => node.knownMasters.get(id) === undefined);
   const isKeyNeeded =
     (occasion === 'refusal' && !hasTakenOver) || earlier !== undefined || others.length === 0;
@@ -102,7 +104,7 @@ export async function identifyMasters(
 }
 
 /** A proxy answers for a master that is down, which must not hold up the keys of other masters. */
-function unlessAnswer(error: unknown): void {
+function ignoreErrorReply(error: unknown): void {
   if (!(error instanceof NodeError && isAnswer(error))) throw error;
 }
 
@@ -133,12 +135,12 @@ async function routeTo(id: string, node: NodeOfMasters, key: string): Promise<Ro
   };
   const beside = markersBeside(key, client).take(MAX_MARKERS_OF_SERVER);
   const markers = [...new Set([...beside, ...firstMarkersOf(client)])];
-  const markerKey = await Promise.any(markers.map((each) => ifThere(each))).catch(unlessSilent);
+  const markerKey = await Promise.any(markers.map((each) => ifThere(each))).catch(throwIfAnyFailed);
   return {key, markerKey};
 }
 
 /** A new master has no slot yet, and so no marker. But only the replies of all masters show that. */
-function unlessSilent({errors}: AggregateError): undefined {
+function throwIfAnyFailed({errors}: AggregateError): undefined {
   const failure: unknown = errors.find((error) => error instanceof NodeError);
   if (failure !== undefined) throw failure;
 }
