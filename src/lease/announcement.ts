@@ -3,15 +3,22 @@
 
 import {inBackground} from '../common/async/background.ts';
 import {announcing} from '../modes/operations.ts';
-import type {Lease} from './lease.ts';
-import {ownershipIn, type Ownership} from './ownership.ts';
+import type {Claim} from './claim.ts';
+import {ownershipIn, type OwnedLease, type Ownership} from './ownership.ts';
+import type {Rules} from './vote.ts';
+
+interface AnnouncingLease extends OwnedLease {
+  readonly claim: Claim;
+  readonly stallMs: number;
+  rules(failures: number, timeoutMs: number): Rules;
+}
 
 export class Announcement {
-  readonly #lease: Lease;
+  readonly #lease: AnnouncingLease;
   /** All requests share these arguments, so that one which is sent again has the latest value. */
   #args: [value: string, stallMs: string] | undefined;
 
-  constructor(lease: Lease) {
+  constructor(lease: AnnouncingLease) {
     this.#lease = lease;
   }
 

@@ -6,13 +6,13 @@
 //   a thief waits                 a holder without notifications is asked to stop
 //
 // An extension for no time changes no TTL, and so only verifies that the token owns the lock.
-// extension.ts sends the requests.
+// extend-request.ts sends the requests.
 //
 // Main test: test/system/simulation/extension.test.ts
 
 import {repairing} from '../modes/operations.ts';
 import {REPLY} from '../protocol/replies.ts';
-import {Extension} from './extension.ts';
+import {ExtendRequest} from './extend-request.ts';
 import type {Lease} from './lease.ts';
 import {ownershipIn, type Ownership} from './ownership.ts';
 import {NO_TIME, type Timing} from './timing.ts';
@@ -48,7 +48,7 @@ export function extendLease(
     onDone(ownershipIn(vote, lease, 'Could not extend'));
   };
   lease.claim.extendsFor(timing);
-  new Extension(lease, timing.ttls, {
+  new ExtendRequest(lease, timing.ttls, {
     looksForThief,
     rules,
     decided: (vote) => reclaims.afterExtension(vote, {timing, rules, takeovers}, finish),

@@ -1,5 +1,6 @@
 import type {QuorumError} from '../errors.ts';
-import type {Lease} from './lease.ts';
+import type {Quorum} from './quorum.ts';
+import type {Theft} from './theft.ts';
 import type {Vote} from './vote.ts';
 
 /**
@@ -8,8 +9,18 @@ import type {Vote} from './vote.ts';
  */
 export type Ownership = 'granted' | 'denied' | QuorumError;
 
+export interface OwnedLease {
+  readonly quorum: Quorum;
+  readonly names: readonly string[];
+  readonly theft: Theft;
+}
+
 /** Reads the vote on a request that only the owner may make. `what` begins the error's message. */
-export function ownershipIn(vote: Vote, {quorum, names, theft}: Lease, what: string): Ownership {
+export function ownershipIn(
+  vote: Vote,
+  {quorum, names, theft}: OwnedLease,
+  what: string,
+): Ownership {
   const {outcome} = vote;
   if (outcome !== 'granted' && outcome !== 'denied') {
     return quorum.error(vote, names, what, 'the lock is not there any more');

@@ -9,9 +9,8 @@
 // Main test: test/lock/steal.test.ts
 
 import {countNodes, hasNode, NO_NODES, withNode} from '../redis/requests/node-set.ts';
-import type {Lease} from './lease.ts';
+import type {Quorum} from './quorum.ts';
 import type {Vote} from './vote.ts';
-import {verifyLease} from './extend-lease.ts';
 
 /** A node says that it has taken the lock from a token: for a thief, or in a release by force. */
 export interface Revocation {
@@ -19,14 +18,19 @@ export interface Revocation {
   readonly isStolen: boolean;
 }
 
+interface StealableLease {
+  readonly quorum: Quorum;
+  readonly holder: {wanted?(): void} | undefined;
+}
+
 export class Theft {
-  readonly #lease: Lease;
+  readonly #lease: StealableLease;
   #isStolen = false;
   #isWanted = false;
   #revokedOn = NO_NODES;
   #wantedOn = NO_NODES;
 
-  constructor(lease: Lease) {
+  constructor(lease: StealableLease) {
     this.#lease = lease;
   }
 
@@ -42,6 +46,11 @@ export class Theft {
   /** Whether any node has said that it took the lock away. */
   get isRevoked(): boolean {
     return this.#revokedOn !== NO_NODES;
+  }
+
+  /** Whether so many nodes have said so that no quorum is left. */
+  get isRevokedByQuorum(): boolean {
+    return this.#lease.quorum.overlapsEveryQuorum(countNodes(this.#revokedOn));
   }
 
   isRevokedOn(node: number): boolean {
@@ -72,32 +81,8 @@ export class Theft {
     this.#isStolen = outcome === 'denied' && (this.#isStolen || isStolen);
   }
 
-  /**
-   * Reacts to a node that says that it has taken the lock away. If Redis falls silent just then,
-   * the two checks keep a process with an open locker alive until about the end of the lease.
-   */
   revoked({node, isStolen}: Revocation): void {
     this.#isStolen ||= isStolen;
     this.#revokedOn = withNode(this.#revokedOn, node);
-
-    // With several nodes, the notifications alone prove the loss. Asking would not: a renewal may
-    // have repaired a node just before that node's notification arrived. With one node we must ask,
-    // because a waiter keeps its token there, and may have acquired the lock again since.
-    const {quorum} = this.#lease;
-    const isProved =
-      quorum.nodes.size > 1 && quorum.overlapsEveryQuorum(countNodes(this.#revokedOn));
-    if (isProved) this.#lease.denied(isStolen);
-    else verifyLease(this.#lease, () => this.#verifyAgain());
-  }
-
-  /**
-   * Repeats the check after a notification, because its connection may just have been replaced. The
-   * holder would otherwise learn of its loss only at the next renewal.
-   */
-  #verifyAgain(): void {
-    const lease = this.#lease;
-    // A request after the end of the lease could keep the process alive for another TTL.
-    if (lease.validUntil > lease.quorum.clock.now() && lease.holder !== undefined)
-      verifyLease(lease);
   }
 }

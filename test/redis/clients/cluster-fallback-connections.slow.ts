@@ -1,4 +1,4 @@
-// The connections that stand in at the masters of a real Cluster, when two troubles meet.
+// The fallback connections at the masters of a real Cluster, when two troubles meet.
 import {expect} from 'chai';
 import {Locker} from '../../../src/index.ts';
 import {Redis} from 'ioredis';

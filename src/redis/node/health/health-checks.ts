@@ -1,5 +1,5 @@
-// The requests that holdfast sends only to learn whether one server serves. Their results reach the
-// server's `Outage`, which judges them like those of any other request. There are two kinds:
+// The requests that holdfast sends only to learn whether one server serves. The server's `Outage`
+// judges their results. There are two kinds:
 //
 // - Callers that give up on a server which is down send nothing. For as long as such callers come,
 //   a write is tried a few times a second, and the first one that succeeds ends the outage.
@@ -16,7 +16,7 @@ import type {CallTarget} from '../script-call.ts';
 import {runOn} from '../single-calls.ts';
 import type {Traffic} from '../traffic.ts';
 import type {NodeHealth} from './node-health.ts';
-import {FORGET_MS, OUTAGE_MS, type Outage, type OutageChecks} from './outage.ts';
+import {FORGET_MS, OUTAGE_MS, type CheckedOutage, type OutageChecks} from './outage.ts';
 
 /** The pause between a failure and the next write. */
 const PAUSE_MS = 200;
@@ -39,7 +39,7 @@ export class HealthChecks implements OutageChecks {
     this.#neededAt = now;
   }
 
-  writeIfDue({failedAt, isSilent, isOnlyTested}: Outage, now: number): void {
+  ticked({failedAt, isSilent, isOnlyTested}: CheckedOutage, now: number): void {
     const {pending, latestKey} = this.#traffic;
     const isDue = now - this.#neededAt <= FORGET_MS && now - failedAt >= PAUSE_MS;
     // In a silence, a request that is pending already finds out as much as a write would.
@@ -47,12 +47,20 @@ export class HealthChecks implements OutageChecks {
     if (!isDue || !isUseful || this.#isWriting) return;
     this.#isWriting = true;
     const options = {isTest: isOnlyTested};
+    // The reply or the failure reaches the outage as that of any other call does.
     const writing = runOn(this.#node, tryWrite, [latestKey], [], OUTAGE_MS, options);
     inBackground(writing.catch(() => {}).then(() => (this.#isWriting = false)));
   }
 
-  async repliesOnNewConnection(): Promise<boolean> {
-    if (this.#health.connectionError !== undefined) return false;
+  silenceLasts(outage: CheckedOutage): void {
+    if (!outage.isSilent || this.#health.connectionError !== undefined) return;
+    const checking = this.#repliesOnNewConnection().then((replies) => {
+      if (replies) outage.answered(this.#node.clock.now());
+    });
+    inBackground(checking);
+  }
+
+  async #repliesOnNewConnection(): Promise<boolean> {
     const node = this.#node;
     const key = this.#traffic.latestKey;
     return withOwnConnection(node.client, key, OUTAGE_MS, (own) => pingMasterOf(own, key)).then(

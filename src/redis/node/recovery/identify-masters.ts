@@ -7,7 +7,6 @@
 // key that has led to it. A resharding changes where a route leads, so the script has further rules
 // for a Cluster.
 
-import type {Clock} from '../../../common/time/clock.ts';
 import {NodeError} from '../../../errors.ts';
 import {masterMarkerKey} from '../../../protocol/keys.ts';
 import {NO_HISTORY, parseIdentity} from '../../../protocol/recovery.ts';
@@ -46,7 +45,6 @@ export type Occasion = 'refusal' | 'eviction' | 'call' | 'monitor';
 
 /** What the identification of masters needs of a `Node`. */
 export interface NodeOfMasters extends CallTarget {
-  readonly clock: Clock;
   readonly knownMasters: KnownMasters;
   /** Returns the same object for all keys of one server. */
   serverOf(key: string): {readonly outage: {readonly failedAt: number}};

@@ -1,4 +1,4 @@
-// An extension asks all nodes to prolong a lock together with its fencing counter, and reports
+// This request asks all nodes to prolong a lock together with its fencing counter, and reports
 // exactly one vote.
 //
 // A Cluster that moves a hash slot can have the lock on one server and the counter on another. It
@@ -11,6 +11,7 @@
 // A slow reply is a reason too, because ioredis hides TRYAGAIN for a second or two while it sends
 // the script again and again.
 
+import type {Mode} from '../modes/mode.ts';
 import {
   extending,
   extendingAndLookingForThief,
@@ -18,10 +19,17 @@ import {
 } from '../modes/operations.ts';
 import type {Ttls} from '../redis/requests/lock-script.ts';
 import {isMovingSlot} from '../redis/requests/while-moving.ts';
-import type {Lease} from './lease.ts';
+import type {Claim} from './claim.ts';
+import type {Quorum} from './quorum.ts';
 import type {Rules, Vote, VoteListener} from './vote.ts';
 
-export interface ExtensionOptions {
+interface ExtendedLease {
+  readonly mode: Mode;
+  readonly claim: Claim;
+  readonly quorum: Quorum;
+}
+
+export interface ExtendRequestOptions {
   /** Whether the reply has to say that a thief waits, in place of a notification. */
   readonly looksForThief: boolean;
   /** Returns the rules for a request that is sent now. */
@@ -30,15 +38,15 @@ export interface ExtensionOptions {
   readonly repliedLate: (vote: Vote, node: number) => void;
 }
 
-export class Extension implements VoteListener {
-  readonly #lease: Lease;
+export class ExtendRequest implements VoteListener {
+  readonly #lease: ExtendedLease;
   readonly #ttls: Ttls;
-  readonly #options: ExtensionOptions;
+  readonly #options: ExtendRequestOptions;
   #openVotes = 0;
   #hasLeftOutCounter = false;
   #isReported = false;
 
-  constructor(lease: Lease, ttls: Ttls, options: ExtensionOptions) {
+  constructor(lease: ExtendedLease, ttls: Ttls, options: ExtendRequestOptions) {
     this.#lease = lease;
     this.#ttls = ttls;
     this.#options = options;
@@ -70,7 +78,7 @@ export class Extension implements VoteListener {
 
   #sendWithoutCounter(): void {
     const lease = this.#lease;
-    if (this.#hasLeftOutCounter || this.#isReported || lease.isReleased) return;
+    if (this.#hasLeftOutCounter || this.#isReported || lease.claim.isReleased) return;
     this.#hasLeftOutCounter = true;
     this.#openVotes += 1;
     lease.claim.ask(extendingWithoutCounter(lease.mode, this.#ttls), this.#options.rules(), this);
