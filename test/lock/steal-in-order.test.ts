@@ -506,7 +506,23 @@ for (const [layout, count] of Object.entries({'one node': 1, 'three nodes': 3}))
         expect(now() - downAt).to.be.within(3600, 4100);
       });
 
-      it('waits out a recovery pause, after which the holder is asked', async () => {
+      it('asks the holder at once during a recovery pause, and gets the lock only after it', async () => {
+        await thief.run((locker) => locker.using('warm-up', () => {}));
+        const old = await hold();
+        for (const node of nodes.all) node.restart();
+        const restartedAt = now();
+        await advance(4000);
+
+        const stealing = steal();
+        await advance(50);
+
+        expect(isTheft(old.signal.reason)).to.equal(true);
+        expect(await holder.run(() => old.release())).to.equal(true);
+        await nodes.clock.until(stealing);
+        expect(now() - restartedAt).to.be.at.least(10_000);
+      });
+
+      it('waits out a recovery pause in which the holder has yet to put its lock back', async () => {
         await thief.run((locker) => locker.using('warm-up', () => {}));
         const old = await hold();
         const saving = holder.machine.run(async () => {
@@ -519,6 +535,22 @@ for (const [layout, count] of Object.entries({'one node': 1, 'three nodes': 3}))
 
         await nodes.clock.until(Promise.all([saving, chat(thief, 'thief')]));
         expect(history).to.have.members(['released: true', 'thief', 'whole']);
+      });
+
+      it('keeps its order among the thieves that come during a recovery pause', async () => {
+        const other = start();
+        for (const each of [thief, other])
+          await each.run((locker) => locker.using('warm-up', () => {}));
+        for (const node of nodes.all) node.restart();
+
+        const chats = [];
+        for (const [index, by] of [thief, other, thief, other].entries()) {
+          await advance(1000);
+          chats.push(chat(by, `m${index + 1}`));
+        }
+        await nodes.clock.until(Promise.all(chats));
+
+        expect(history.join(' ')).to.equal('m1 cut m2 cut m3 cut m4 whole');
       });
     });
 
