@@ -592,3 +592,25 @@ describe('steal with a grace period, while one of three nodes is down', () => {
     expect(nodes.clock.monotonic() - askedAt).to.be.within(3000, 4500);
   });
 });
+
+describe('steal with a grace period, during a rolling restart of three nodes', () => {
+  const nodes = new MemoryNodes();
+
+  it('asks only a few times a second while one node is free, one is held and one pauses', async () => {
+    const [holder, thief] = [nodes.start({ttlMs: 60_000}), nodes.start({ttlMs: 60_000})];
+    await thief.run((locker) => locker.using('warm-up', () => thief.machine.sleep(500)));
+    await holder.run((locker) => locker.acquire('a'));
+    holder.machine.kill();
+    for (const link of thief.links) link.requests = {delayMs: 1};
+    for (const index of [1, 2]) {
+      await nodes.clock.advance(11_000);
+      at(nodes.all, index).restart();
+      await thief.run((locker) => locker.using('warm-up', () => thief.machine.sleep(100)));
+    }
+    thief.scripts = 0;
+
+    await nodes.clock.until(thief.machine.run(() => thief.locker.steal('a')));
+
+    expect(thief.scripts).to.be.within(100, 2500);
+  });
+});
