@@ -71,8 +71,11 @@ export class Thief implements WaitingThief {
     this.#token = token;
   }
 
-  async askToStop(ended: Question['closing']): Promise<number | undefined> {
-    const {quorum, retries, graceMs} = this.#options;
+  async askToStop(
+    ended: Question['closing'],
+    graceMs: number = this.#options.graceMs,
+  ): Promise<number | undefined> {
+    const {quorum, retries} = this.#options;
     const key = this.#lockKey;
     const answers = await this.#ask({
       script: askToStop,

@@ -537,6 +537,24 @@ for (const [layout, count] of Object.entries({'one node': 1, 'three nodes': 3}))
         expect(history).to.have.members(['released: true', 'thief', 'whole']);
       });
 
+      // On several nodes, a thief learns of the pause only when the lock is free.
+      if (count === 1) {
+        it('takes nothing if it gives up during a recovery pause, also after its grace period', async () => {
+          await thief.run((locker) => locker.using('warm-up', () => {}));
+          const old = await hold();
+          for (const node of nodes.all) node.restart();
+          await advance(1000);
+          const cancel = new AbortController();
+          const stealing = rejectionOf(steal({graceMs: 1000, signal: cancel.signal}));
+          await advance(3000);
+
+          cancel.abort();
+          await nodes.clock.until(stealing);
+
+          expect(await holder.run(() => old.release())).to.equal(true);
+        });
+      }
+
       it('keeps its order among the thieves that come during a recovery pause', async () => {
         const other = start();
         for (const each of [thief, other])
