@@ -74,6 +74,17 @@ for (const [kind, {count, ...node}] of Object.entries(CLIENTS)) {
       expect(await waitMsOf(second)).to.be.below(100);
     });
 
+    it('asks a silent server less and less often, because the client keeps each request', async () => {
+      const send = client.send.bind(client);
+      let sent = 0;
+      client.send = (command, args) => ((sent += 1), send(command, args));
+      for (const server of servers) server.hang();
+
+      await clock.advance(600_000);
+
+      expect(sent).to.be.below(20);
+    });
+
     it('sends nothing and has no timer after `close`', async () => {
       await clock.until(locker.close());
       await clock.advance(100);
