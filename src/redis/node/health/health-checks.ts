@@ -54,18 +54,17 @@ export class HealthChecks implements OutageChecks {
 
   silenceLasts(outage: CheckedOutage): void {
     if (!outage.isSilent || this.#health.connectionError !== undefined) return;
-    const checking = this.#repliesOnNewConnection().then((replies) => {
-      if (replies) outage.answered(this.#node.clock.now());
-    });
-    inBackground(checking);
+    inBackground(this.#askOnNewConnection(outage));
   }
 
-  async #repliesOnNewConnection(): Promise<boolean> {
+  async #askOnNewConnection(outage: CheckedOutage): Promise<void> {
     const node = this.#node;
     const key = this.#traffic.latestKey;
-    return withOwnConnection(node.client, key, OUTAGE_MS, (own) => pingMasterOf(own, key)).then(
+    const asking = withOwnConnection(node.client, key, OUTAGE_MS, (own) => pingMasterOf(own, key));
+    const replies = await asking.then(
       (reply) => reply !== undefined,
       (error: unknown) => showsService(node.error(error)),
     );
+    if (replies) outage.answered(node.clock.now());
   }
 }
