@@ -72,6 +72,16 @@ describe('delayed replies', () => {
     expect(replies.add([20 * factor, 100 * factor]).isOverloaded).to.equal(false);
   });
 
+  itHolds(
+    'begin a new comparison after prompt replies, even if they are very slow',
+    (dice, replies) => {
+      replies.add([20, 400]).interrupt();
+      const tookMs = dice.between(460, 490);
+
+      expect(replies.add([80, tookMs], [40, tookMs / 2]).isOverloaded).to.equal(true);
+    },
+  );
+
   itHolds('are an overload for long if no network could be that slow', (dice, replies) => {
     replies.add([dice.whole(1, 1000), FASTEST_MS + dice.between(1001, 5000)]);
 
